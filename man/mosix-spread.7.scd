@@ -103,6 +103,7 @@ A process stays at home if:
 - it has a connection of its own to another machine, a device of its own, or a POSIX lock, as SQLite has
   in WAL mode;
 - it shares memory, as with *multiprocessing.Value*;
+- it listens at a unix socket, as Python's fork server does;
 - it has more than 200 sockets and inherited files, or shares a descriptor above 1023;
 - as a new program, it has no standard output or error;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.

@@ -21,6 +21,7 @@
 #include "common/fd.h"
 #include "common/files/descriptor_title.h"
 #include "common/files/mount_point.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "common/word_list.h"
 
@@ -146,6 +147,18 @@ static bool names_processes(char *const *argv)
 	return false;
 }
 
+/* stat() would show the stand-in there. Returns the descriptor, or -1. */
+static int find_named_kept(char *const *words)
+{
+	for (; *words; words++) {
+		const int fd = (int)(number_after(*words, "/fd/", 10) & INT_MAX);
+
+		if (fd > STDERR_FILENO && carried_fd_mode(fd) == CARRIED_KEPT)
+			return fd;
+	}
+	return -1;
+}
+
 /* These skip an input that is their output file, and would not know it in a relayed one. */
 static bool may_read_own_output(const char *path)
 {
@@ -160,6 +173,7 @@ static bool may_read_own_output(const char *path)
 bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle)
 {
 	char cwd[PATH_MAX];
+	int named;
 
 	if (!strchr(path, '/') || !getcwd(cwd, sizeof(cwd)) || is_interactive())
 		return true;
@@ -173,5 +187,10 @@ bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle)
 		return err_set(obstacle, true,
 			       "might read its own output, %s; let it write to a pipe",
 			       descriptor_title(getpid(), STDOUT_FILENO).s);
-	return has_own_state(obstacle) || has_tied_descriptor(obstacle);
+	if (has_own_state(obstacle) || has_tied_descriptor(obstacle))
+		return true;
+	named = find_named_kept(argv);
+	if (named < 0)
+		named = find_named_kept(environ);
+	return named >= 0 && blame(named, " by way of /dev/fd; pass the file's own name", obstacle);
 }

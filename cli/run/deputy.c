@@ -503,6 +503,9 @@ static struct deputy_end end_of_job(struct deputy *d)
 	if (d->opts->reports_usage && news->max_rss)
 		voice_say(&d->voice, "job %s has used %s of CPU time and at most %s of memory",
 			  job.s, human_usec(news->cpu_usec).s, human_bytes(news->max_rss).s);
+	if (carrier_has_output(d->carrier))
+		voice_say(&d->voice,
+			  "job %s was killed, and its last output to a full socket is lost", job.s);
 	if (d->own_error)
 		voice_say(&d->voice, "cannot keep serving the job: %s", strerror(-d->own_error));
 	else if (news->is_lost)

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Asks the kernel about sockets; see sock_diag.h. libnl takes the messages apart. They travel over
- * a plain descriptor, because libnl's sockets translate errno into coarser codes.
+ * Asks the kernel about sockets; see sock_diag.h. Only attributes need libnl, which a deputy lacks.
+ * Its sockets would also translate errno into coarser codes.
  */
 #include "common/system/sock_diag.h"
 
 #include <errno.h>
 #include <netlink/attr.h>
-#include <netlink/msg.h>
 #include <stdbool.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -37,18 +36,19 @@ int sock_diag_open(uint32_t groups)
 	return steal_fd(&fd);
 }
 
-static int read_message(const struct sock_diag_reader *reader, const struct nlmsghdr *h)
+static int read_message(const struct sock_diag_reader *reader, struct nlmsghdr *h)
 {
-	const int head_size = (int)reader->head_size;
-	const struct nlmsgerr *e = nlmsg_data(h);
+	const size_t len = h->nlmsg_len - sizeof(*h), head_size = NLMSG_ALIGN(reader->head_size);
+	void *body = h + 1;
+	const struct nlmsgerr *e = body;
 	struct sock_diag_report report;
 
 	if (h->nlmsg_type == NLMSG_ERROR)
-		return nlmsg_valid_hdr(h, sizeof(*e)) && e->error < 0 ? e->error : -EPROTO;
-	if (h->nlmsg_type < NLMSG_MIN_TYPE || !nlmsg_valid_hdr(h, head_size))
+		return len >= sizeof(*e) && e->error < 0 ? e->error : -EPROTO;
+	if (h->nlmsg_type < NLMSG_MIN_TYPE || len < head_size)
 		return 0;
-	report = (struct sock_diag_report){nlmsg_data(h), nlmsg_attrdata(h, head_size),
-					   nlmsg_attrlen(h, head_size)};
+	report = (struct sock_diag_report){body, (void *)((char *)body + head_size),
+					   (int)(len - head_size)};
 	return reader->fn(reader->arg, &report);
 }
 
@@ -56,13 +56,13 @@ static int read_datagram(int fd, int flags, struct answer *a)
 {
 	_Alignas(8) char buf[DATAGRAM_MAX];
 	struct nlmsghdr *h = (struct nlmsghdr *)buf;
-	int left = (int)TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), flags));
+	ssize_t left = TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), flags));
 
 	if (left < 0)
 		return -errno;
-	if (!nlmsg_ok(h, left))
+	if (!NLMSG_OK(h, left))
 		return -EPROTO;
-	for (; nlmsg_ok(h, left); h = nlmsg_next(h, &left)) {
+	for (; NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
 		a->complete = h->nlmsg_type == NLMSG_DONE || !(h->nlmsg_flags & NLM_F_MULTI);
 		if (a->error >= 0)
 			a->error = read_message(a->reader, h);

@@ -22,6 +22,7 @@
 #include "daemon/home/saved/family_save.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
+#include "job/link/pull_text.h"
 #include "policy/family/programs.h"
 #include "policy/handover/wording.h"
 
@@ -52,7 +53,10 @@ static void give_up(struct job *j, const char *why)
 	j->pull.declines_until_ms = clock_ms() + (DECLINE_MS << j->pull.refusals);
 	j->pull.refusals = MIN(j->pull.refusals + 1, DOUBLINGS);
 	j->pull.failures = 0;
-	err_set(&e, 0, "%s, but does so on %s and not at home, because it cannot move there: %s",
+	err_set(&e, 0,
+		strstr(j->pull.why, PULL_WAITS)
+			? "%s; it waits on %s, because it cannot move: %s"
+			: "%s, but does so on %s and not at home, because it cannot move there: %s",
 		j->pull.why, node_title(j->d, j->copy.node), why);
 	log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
 	deputy_send_notice(j, e.text);

@@ -66,6 +66,12 @@ static bool is_shared(struct search *s, struct holding *own)
 	return snapshot_error(s->others) < 0;
 }
 
+static bool is_output(struct holding *h)
+{
+	return holding_is_same_file(h, h->pid, STDOUT_FILENO) ||
+	       holding_is_same_file(h, h->pid, STDERR_FILENO);
+}
+
 /* ------------------------------------------------------------------------------- sockets */
 
 /* Returns the job's descriptor of the other end of a connection, or NULL. */
@@ -136,11 +142,14 @@ static enum carried_mode judge_socket(struct search *s, struct holding *h, uint6
 			       : STAYS_IN_JOB;
 	}
 	if (is_shared(s, h))
-		return is_connection && f.family == AF_UNIX ? CARRIED_SHARED : CARRIED_KEPT;
+		return is_connection && f.family == AF_UNIX && is_output(h) ? CARRIED_SHARED
+									    : CARRIED_KEPT;
 	if (is_connection)
 		return judge_connection(s, fd, &f, inode);
-	return is_known && (f.state == SOCKET_BOUND || f.state == SOCKET_LISTENS) ? CARRIED_OWN
-										  : STAYS_IN_JOB;
+	/* A server at a unix socket often forks workers, which leave best from the parent job. */
+	if (!is_known || (f.family == AF_UNIX && s->scope == CARRIABLE_FOR_SPLIT))
+		return STAYS_IN_JOB;
+	return (f.state == SOCKET_BOUND || f.state == SOCKET_LISTENS) ? CARRIED_OWN : STAYS_IN_JOB;
 }
 
 /* --------------------------------------------------------------------------- other files */
@@ -151,9 +160,8 @@ static bool is_left_to_plan(struct holding *h, const struct statx *st, const cha
 	const uint64_t flags = number_after(info, "\nflags:", 8);
 	const bool is_input = (flags & O_ACCMODE) == O_RDONLY;
 
-	for (int fd = 0; fd <= STDERR_FILENO; fd++)
-		if (holding_is_same_file(h, h->pid, fd))
-			return true;
+	if (is_output(h) || holding_is_same_file(h, h->pid, STDIN_FILENO))
+		return true;
 	if (holding_is(h, "pipe:"))
 		return !is_input || !(flags & O_NONBLOCK);
 	return S_ISREG(st->stx_mode) && st->stx_nlink && st->stx_size && is_input &&
@@ -296,7 +304,7 @@ void carriable_find(struct carriable *ret, enum carriable_scope scope, struct sn
 	/* The port of a server moves in another way, which its open connections would block. */
 	if (s.listens)
 		*ret = (struct carriable){0};
-	if (ret->count && scope >= CARRIABLE_ALL)
+	if (ret->count)
 		set_traps(&s);
 	snapshot_freep(&s.others);
 	snapshot_hide(ret->files, ret->count);

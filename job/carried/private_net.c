@@ -29,7 +29,7 @@ static const struct {
 	const char *name, *value;
 } settings[] = {
 	{"ipv4/tcp_max_tw_buckets", "0"}, /* home may use the addresses again at once */
-	{"ipv4/tcp_rmem", "4096 524288 524288"},
+	{"ipv4/tcp_rmem", "4096 393216 393216"},
 	{"ipv4/tcp_wmem", "4096 262144 262144"},
 	{"ipv6/ip_nonlocal_bind", "1"},
 };

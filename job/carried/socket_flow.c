@@ -54,7 +54,7 @@ static void tell_taken(struct socket_flow *f, uint64_t taken)
 static bool may_read(const struct socket_flow *f, enum flow_pace pace)
 {
 	return !f->has_read_all && !lane_is_full(f->lane) &&
-	       (pace != FLOW_AS_USUAL || f->unwritten < LANE_WINDOW);
+	       (pace != FLOW_AS_USUAL || f->unwritten < LANE_OUTPUT_WINDOW);
 }
 
 /* Reads only what is there at first, so that a record ends where a write has ended. */
@@ -76,11 +76,16 @@ static void take_output(struct socket_flow *f, enum flow_pace pace)
 			return;
 		}
 		lane_send(f->lane, (struct lane_record){LANE_DATA, f->id, 0, buffer, (size_t)n});
-		f->unwritten += (size_t)n;
+		f->unwritten += (size_t)n + LANE_RECORD_BYTES;
 		f->talk->bytes += (size_t)n;
 		f->talk->turns += f->has_new_input;
 		f->has_new_input = false;
 	}
+}
+
+void socket_flow_flush(struct socket_flow *f)
+{
+	take_output(f, FLOW_FLUSH);
 }
 
 static void give_input(struct socket_flow *f)

@@ -42,6 +42,8 @@ enum flow_pace {
 int socket_flow_take(struct socket_flow *f, const struct lane_record *r);
 /* Returns false once the job has closed the socket, and the deputy has been told so. */
 bool socket_flow_serve(struct socket_flow *f, enum flow_pace pace);
+/* Only takes its output, as with FLOW_FLUSH. */
+void socket_flow_flush(struct socket_flow *f);
 /* Returns the events of poll() that need socket_flow_serve(). */
 short socket_flow_events(const struct socket_flow *f);
 /* True if it needs that from time to time, because no event would show what the job does. */

@@ -2,6 +2,7 @@
 /* Lists the calls that take a descriptor, and builds their filter; see traps.h. */
 #include "job/carried/traps.h"
 
+#include <asm/prctl.h>
 #include <fcntl.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
@@ -90,7 +91,7 @@ static const struct {
 	{SYS_copy_file_range, 0, 2}, {SYS_epoll_ctl, 0, 2},
 };
 
-_Static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) + 2 * RANGES_MAX + 13 <=
+_Static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) + 2 * RANGES_MAX + 18 <=
 		       TRAPS_LENGTH_MAX,
 	       "the longest filter");
 
@@ -169,6 +170,11 @@ size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MA
 
 	if (!traps_exist(t))
 		return 0;
+	PUT(&to, SKIP(BPF_JEQ, SYS_arch_prctl, 0, 4));
+	PUT(&to, LOAD(args[0]));
+	PUT(&to, SKIP(BPF_JEQ, ARCH_SET_FS, 0, 1));
+	PUT(&to, HOLD);
+	PUT(&to, LOAD(nr));
 	for (size_t i = 1; i <= count; i++)
 		PUT(&to,
 		    SKIP(BPF_JEQ, double_calls[i - 1].number, (uint8_t)(count - i), i == count));
@@ -185,6 +191,15 @@ static bool is_about_exec(const struct held_call *call)
 	if (call->number == SYS_fcntl)
 		return command == F_GETFD || command == F_SETFD;
 	return call->number == SYS_ioctl && (command == FIOCLEX || command == FIONCLEX);
+}
+
+bool traps_is_duplication(const struct held_call *call)
+{
+	const uint32_t command = (uint32_t)call->args[1];
+
+	if (call->number == SYS_fcntl)
+		return command == F_DUPFD || command == F_DUPFD_CLOEXEC;
+	return call->number == SYS_dup || call->number == SYS_dup2 || call->number == SYS_dup3;
 }
 
 struct trapped_use traps_find_use(const struct held_call *call)

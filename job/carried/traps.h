@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A job must come home before it uses a kept descriptor, or reads a shared connection. So its
- * tether holds the calls on their numbers. A kept descriptor cannot get another number, because
- * that takes such a call too.
+ * tether holds the calls on their numbers. To give a kept descriptor another number takes such a
+ * call too.
+ *
+ * A child of vfork() cannot move, so it may do that. The traps therefore also hold the call with
+ * which every new program sets up its first thread.
  */
 #ifndef MOSIX_JOB_CARRIED_TRAPS_H
 #define MOSIX_JOB_CARRIED_TRAPS_H
@@ -16,7 +19,7 @@
 #include "job/link/lane.h"
 
 #define TRAPS_NUMBER_END 1024
-#define TRAPS_LENGTH_MAX 152 /* instructions */
+#define TRAPS_LENGTH_MAX 157 /* instructions */
 
 /* The structure has no padding, and travels as it is. */
 struct traps {
@@ -36,6 +39,8 @@ bool traps_fit(const struct traps *t);
  * and leaves it so. Returns the number of instructions.
  */
 size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MAX]);
+
+bool traps_is_duplication(const struct held_call *call);
 
 /* The descriptors that a call uses. */
 struct trapped_use {

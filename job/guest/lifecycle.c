@@ -68,6 +68,8 @@ static struct {
 	struct err delivery; /* what the user must know about them */
 	struct err loss;     /* see check_lost_writes() */
 	Mosix__GuestExited exited;
+	int untold_stop; /* a signal */
+	uint64_t stop_fence;
 } life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
 
 /* --------------------------------------------------------------------------------- start */
@@ -371,6 +373,16 @@ static void tell_offsets(struct guest *g)
 				    life.end.files[i].offset);
 }
 
+/* A deputy that has stopped delivers nothing. The next copy would not tell it. */
+static void tell_stop(const struct guest *g)
+{
+	if (!carried_has_passed(g->carried, life.stop_fence) && job_copy_is_running(&g->copy))
+		return;
+	if (life.untold_stop && g->copy.stopped)
+		streams_tell_deputy(g->streams, LINK_STOPPED, life.untold_stop);
+	life.untold_stop = 0;
+}
+
 static void on_main_status(struct guest *g, int status)
 {
 	life.status = (uint32_t)status;
@@ -383,9 +395,11 @@ static void on_main_status(struct guest *g, int status)
 		/* init reports the stop again after a move has restored a stopped job. */
 		if (!g->copy.stopped) {
 			streams_take_tty(g->streams);
-			streams_tell_deputy(g->streams, LINK_STOPPED, WSTOPSIG(status));
+			life.untold_stop = WSTOPSIG(status);
+			life.stop_fence = carried_fence(g->carried);
 		}
 		g->copy.stopped = true;
+		tell_stop(g);
 	} else if (WIFCONTINUED(status)) {
 		g->copy.stopped = false;
 	} else {
@@ -761,6 +775,7 @@ void guest_job_quit(struct guest *g)
 
 void guest_job_before_wait(struct guest *g)
 {
+	tell_stop(g);
 	if (job_copy_state(&g->copy) != MOSIX__GUEST_STATE__GUEST_RUNNING || g->copy.init)
 		return;
 	if (!life.init_exited) {

@@ -202,7 +202,7 @@ static bool create_modules(struct guest *g)
 	g->travel = travel_new(&g->copy, g->carried, streams_lane(g->streams));
 	g->tether = tether_new(&g->copy, g->daemon, g->streams, g->carried);
 	g->relayed = relayed_files_new(c, g->streams);
-	g->unlocks = unlocks_new(c, g->daemon, g->streams);
+	g->unlocks = unlocks_new(c, g->daemon, g->streams, g->carried);
 	g->kill_orders = kill_orders_new(c, g->daemon);
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);
 	g->store = store_process_new(c, mount_watch_home(g->mounts).ns, guest_save_stored, g);

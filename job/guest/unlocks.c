@@ -17,6 +17,7 @@
 struct unlock {
 	int fd;
 	struct output_mark mark;
+	uint64_t fence; /* for its sockets */
 	struct unlock *prev, *next;
 };
 
@@ -24,6 +25,7 @@ struct unlocks {
 	const struct job_copy *copy;
 	struct daemon_connection *daemon;
 	struct streams *streams;
+	struct carried *carried;
 	int listener;
 	ev_io io;
 	bool have_come;
@@ -85,6 +87,7 @@ static void on_connection(struct ev_loop *loop, ev_io *w, int revents)
 	}
 	added->fd = fd;
 	streams_mark_output(u->streams, &added->mark);
+	added->fence = carried_fence(u->carried);
 	DL_APPEND(u->waiting, added);
 	if (!ev_is_active(&u->tick))
 		ev_timer_again(loop, &u->tick);
@@ -108,6 +111,12 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	unlocks_end(u);
 }
 
+static bool may_oldest_go(const struct unlocks *u)
+{
+	return !streams_bytes_before(u->streams, &u->waiting->mark) &&
+	       carried_has_passed(u->carried, u->waiting->fence);
+}
+
 void unlocks_before_wait(struct unlocks *u, bool is_freezing)
 {
 	/* Only a copy that has left, and is dying, unlocks while it counts as frozen. */
@@ -115,7 +124,9 @@ void unlocks_before_wait(struct unlocks *u, bool is_freezing)
 
 	if (u->waiting && is_served)
 		streams_take_output(u->streams);
-	while (u->waiting && (!is_served || !streams_bytes_before(u->streams, &u->waiting->mark)))
+	if (u->waiting && is_freezing)
+		carried_serve(u->carried, FLOW_SETTLE);
+	while (u->waiting && (!is_served || may_oldest_go(u)))
 		let_oldest_go(u);
 }
 
@@ -149,13 +160,17 @@ int unlocks_listen(struct unlocks *u, struct err *e)
 }
 
 struct unlocks *unlocks_new(const struct job_copy *copy, struct daemon_connection *daemon,
-			    struct streams *streams)
+			    struct streams *streams, struct carried *carried)
 {
 	struct unlocks *u = malloc(sizeof(*u));
 
 	if (!u)
 		return NULL;
-	*u = (struct unlocks){.copy = copy, .daemon = daemon, .streams = streams, .listener = -1};
+	*u = (struct unlocks){.copy = copy,
+			      .daemon = daemon,
+			      .streams = streams,
+			      .carried = carried,
+			      .listener = -1};
 	ev_io_init(&u->io, on_connection, -1, 0);
 	ev_timer_init(&u->tick, on_tick, 0, 1);
 	u->io.data = u->tick.data = u;

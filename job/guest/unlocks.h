@@ -14,12 +14,13 @@
 #ifndef MOSIX_JOB_GUEST_UNLOCKS_H
 #define MOSIX_JOB_GUEST_UNLOCKS_H
 
+#include "job/guest/carried/carried.h"
 #include "job/guest/streams.h"
 
 struct unlocks;
 
 struct unlocks *unlocks_new(const struct job_copy *copy, struct daemon_connection *daemon,
-			    struct streams *streams);
+			    struct streams *streams, struct carried *carried);
 /* Does nothing for a job that is at home or detached. Returns 0, or a negative errno and @e. */
 int unlocks_listen(struct unlocks *u, struct err *e);
 bool unlocks_may_wait(const struct unlocks *u);

@@ -20,12 +20,15 @@
 #include "job/link/socket_facts.h"
 
 #define LANE_DATA_MAX (32u << 10) /* a unix socket takes this much in one piece */
-#define LANE_WINDOW (256u << 10)  /* bytes of one socket and direction without LANE_TAKEN */
+#define LANE_WINDOW (256u << 10)  /* bytes of one socket's input without LANE_TAKEN */
+/* The same for its output, which must fit into the real socket beside a full stand-in's. */
+#define LANE_OUTPUT_WINDOW (64u << 10)
+#define LANE_RECORD_BYTES 1024 /* each record of output counts as this much longer */
 
 /* Checkpoints and messages have these numbers. */
 enum carried_mode {
 	CARRIED_OWN = 1, /* a socket that only the job has */
-	CARRIED_SHARED,  /* a connection that others have too; the job may only write to it */
+	CARRIED_SHARED,  /* a connection for standard output that others have too */
 	CARRIED_KEPT,    /* anything else; the job may only close it */
 };
 
@@ -52,7 +55,13 @@ enum lane_kind {
 	LANE_RESULT,     /* its descriptor or a negative errno; for a socket, struct socket_facts */
 	LANE_KNOCK,      /* a client waits at the listener; once after each LANE_ACCEPT */
 	LANE_NEEDS_HOME, /* a descriptor, credentials or urgent data wait in the socket */
-	LANE_BLOCKED,    /* @value says whether output waits for room in an open socket */
+	LANE_BLOCKED,    /* @value has flags of enum lane_blocked */
+};
+
+/* Where output waits for room. */
+enum lane_blocked {
+	LANE_BLOCKED_OPEN = 1, /* in a socket that the job still has */
+	LANE_BLOCKED_SHARED = 2,
 };
 
 enum lane_end {

@@ -10,9 +10,6 @@
 #include "common/fd.h"
 #include "common/pack.h"
 
-#define SEND_BUFFER_IS_SET 1 /* bits of SO_BUF_LOCK */
-#define RECEIVE_BUFFER_IS_SET 2
-
 /* Checkpoints store the values in this order. */
 static const struct option {
 	int level, name;
@@ -139,6 +136,12 @@ bool socket_name_is_valid(const struct socket_name *n)
 bool socket_name_is_empty(const struct socket_name *n)
 {
 	return n->len <= sizeof(sa_family_t);
+}
+
+bool socket_name_is_any(const struct socket_name *n)
+{
+	return n->any.sa_family == AF_INET ? n->ip.in.sin_addr.s_addr == INADDR_ANY
+					   : IN6_IS_ADDR_UNSPECIFIED(&n->ip.in6.sin6_addr);
 }
 
 const char *socket_name_path(const struct socket_name *n)

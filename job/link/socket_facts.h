@@ -14,6 +14,8 @@
 #include "common/net/flow.h"
 
 #define SOCKET_OPTIONS 20
+#define SEND_BUFFER_IS_SET 1 /* bits of SO_BUF_LOCK */
+#define RECEIVE_BUFFER_IS_SET 2
 
 struct socket_name {
 	uint32_t len; /* of the address, with its family */
@@ -53,6 +55,8 @@ bool socket_facts_is_local(const struct socket_facts *f);
 
 bool socket_name_is_valid(const struct socket_name *n);
 bool socket_name_is_empty(const struct socket_name *n);
+/* True for the IP address that stands for all of a machine's. */
+bool socket_name_is_any(const struct socket_name *n);
 /* Returns the path of a unix socket, or NULL if it has none. */
 const char *socket_name_path(const struct socket_name *n);
 struct flow socket_facts_flow(const struct socket_facts *f);

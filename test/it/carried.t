@@ -67,7 +67,9 @@ used() { # EXPRESSION RESULT CONTENTS
 }
 try "it comes home to write to one, at the common offset" used 'os.write(f, b"__")' 2 'ab__!f'
 try "and to read a socket that others have too" used 'b.recv(1)' "b'x'" 'ab!def'
+try "and to give one to a program, through vfork()" used 'subprocess.call(["printf", "__"], stdout=f)' 0 'ab__!f'
 if campaign; then
+	try "and before it connects to another machine" used '(u := socket.socket(type=socket.SOCK_DGRAM)).connect(("10.77.0.3", 9))' None 'ab!def'
 	try "and to read a file" used 'os.read(f, 1)' "b'c'" 'abc!ef'
 	try "and to duplicate it" used 'os.lseek(os.dup(f), 0, 0)' 0 '!bcdef'
 	try "and to map it" used 'mmap.mmap(f, 3)[:]' "b'abc'" 'ab!def'
@@ -86,6 +88,9 @@ at_exec() {
 	SH
 }
 try "a new program leaves beside an inherited log, and comes home to write it" at_exec
+
+named() { gives $'home\n4' <<<"spread bash -c 'exec 5>log; echo one >&5; far \"where; stat -Lc %s /dev/fd/5\"; :'"; }
+try "it stays if its arguments name that descriptor" named
 
 closes() {
 	gives $'held\nfree away' <<-'SH'
@@ -126,13 +131,88 @@ shared_output() {
 		play <<-'PY'
 		a, b = socket.socketpair()
 		def write(): [b.sendall(letter * (i * 37 % 4000 + 5) + b"\n") for i in range(2000)]; b.sendall(where().encode() + b"\n")
+		out = os.dup(1); os.dup2(b.fileno(), 1)
 		for letter in b"a", b"b", b"c": worker(write)
-		b.close(); lines = a.makefile().read().split()
+		os.dup2(out, 1); b.close(); lines = a.makefile().read().split()
 		long = [l for l in lines if len(l) > 4]; print(len(long), {len(set(l)) for l in long}, [l for l in lines if len(l) == 4])
 		PY
 	SH
 }
-try "workers that share a socket keep their writes whole" shared_output
+try "workers that share a socket for their output keep their writes whole" shared_output
+
+turns() { # TAKE GIVE
+	gives "20 {1} ['away', 'away']" <<-SH
+		play <<-'PY'
+		import multiprocessing
+		(a, b), lock = socket.socketpair(), multiprocessing.Lock()
+		def write():
+		    mark(letter); await_file("a"); await_file("b")
+		    for line in [letter * 300000] * 10 + [where()]: $1; b.sendall(line.encode() + b"\n"); $2
+		out = os.dup(1); os.dup2(b.fileno(), 1)
+		for letter in "ab": worker(write)
+		os.dup2(out, 1); b.close(); lines = [time.sleep(0.02) or l.strip() for l in a.makefile()]
+		long = [l for l in lines if len(l) > 4]; print(len(long), {len(set(l)) for l in long}, [l for l in lines if len(l) == 4])
+		PY
+	SH
+}
+try "and long ones too, under a semaphore" turns 'lock.acquire()' 'lock.release()'
+try "or a locked file" turns 'fcntl.flock(f := open("lock", "a"), fcntl.LOCK_EX)' 'f.close()'
+
+unread() { # LAST-DEED
+	gives $'True\nTrue' <<-SH
+		play <<-'PY'
+		server, log = socket.create_server(("127.0.0.1", 0)), open("log", "w", 1)
+		def work():
+		    b.settimeout(0.3); sent = 0
+		    try:
+		        while True: sent += b.send(bytes(9000))
+		    except TimeoutError: print(sent, file=open("sent", "w")); $1
+		for a, b in socket.socketpair(), (socket.create_connection(server.getsockname()), server.accept()[0]):
+		    worker(work, [a]); b.close(); os.wait(); print(len(a.makefile("rb").read()) == int(open("sent").read()))
+		PY
+	SH
+}
+try "all that a worker has written to a full socket is there after its crash" unread 'os.kill(os.getpid(), 9)'
+try "and it can come home and exit before that is read" unread 'print("done", file=log)'
+
+stops() {
+	gives away <<-'SH'
+		play <<-'PY'
+		a, b = socket.socketpair()
+		worker(lambda: (b.send(where().encode()), os.kill(os.getpid(), 19)), [a]); b.close()
+		pid = os.waitpid(-1, os.WUNTRACED)[0]; print(a.recv(9, socket.MSG_DONTWAIT).decode()); os.kill(pid, 18); os.wait()
+		PY
+	SH
+}
+try "what it has sent arrives before its stop" stops
+
+accepts() {
+	gives $'away\nhome' <<-'SH'
+		play <<-'PY'
+		import signal
+		log = open("log", "w", 1)
+		def work():
+		    s = socket.create_server(("127.0.0.1", 0)); s.setblocking(False)
+		    for _ in range(20): c = socket.create_connection(s.getsockname()); s.accept()
+		    s.setblocking(True); signal.signal(signal.SIGALRM, signal.default_int_handler); signal.setitimer(0, 0.3)
+		    try: s.accept()
+		    except KeyboardInterrupt: c = socket.create_connection(s.getsockname()); select.select([s], [], [])
+		    print(where()); print(file=log); s.accept(); print(where())
+		worker(work); os.wait()
+		PY
+	SH
+}
+try "an accept() finds a client at once, and takes none after a signal has ended it" accepts
+
+forkserver() {
+	gives 190 <<-'SH'
+		play --send 'python*' <<-'PY'
+		import multiprocessing
+		print(sum(multiprocessing.get_context("forkserver").Pool(1).apply(abs, (-n,)) for n in range(20)))
+		PY
+	SH
+}
+! campaign || try "Python's fork server starts any number of pools" forkserver
 
 siblings() {
 	gives $'hello away\nrefused away\nfree again away' <<-'SH'

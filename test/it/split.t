@@ -217,8 +217,7 @@ stays_for() { # CODE-BEFORE-THE-FORK [CODE-IN-THE-WORKER]
 		until mosixctl explain \$! 2>&1 | grep -oPm1 'could not leave.*the file \S*\K/f(?= .*descriptor)'; do sleep 0.1; done; : >end; wait
 	SH
 }
-try "a worker stays for an offset in a file of its parent, and explain says so" stays_for 'f = open("f")'
-try "also for a deleted file" stays_for 'a = open("f", "w"); b = open("f"); os.unlink("f")' \
+try "a worker stays for a deleted file that it has opened again, and explain says so" stays_for 'a = open("f", "w"); b = open("f"); os.unlink("f")' \
 	'c = open(f"/dev/fd/{a.fileno()}", "w"); a.close(); b.close()'
 try "and for a mapping of a file that its parent writes" stays_for 'f = open("f", "a")' \
 	'f.close(); m = mmap.mmap(os.open("f", os.O_RDONLY), 0, prot=mmap.PROT_READ)'

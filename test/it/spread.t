@@ -241,9 +241,9 @@ terminal() {
 try "job control works in a cluster shell" terminal
 
 locks() {
-	gives $'home\nlocked\nflock: 2: No locks available' <<-'SH'
+	gives $'away\nhome\nlocked\nflock: 2: No locks available' <<-'SH'
 		program far <<<'eval "$1"'
-		spread 'exec 9>lock; far "where; flock 9"; flock -n lock true || echo locked'
+		spread 'exec 9>lock; far "where; flock 9; where"; flock -n lock true || echo locked'
 		spread 'far "flock 2" 2>log; cat log'
 	SH
 }

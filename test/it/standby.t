@@ -78,11 +78,16 @@ connects() {
 		mosix-run -n n2 sh -c 'meanwhile; socat -u TCP4:localhost:7140 -'; wc -l <count
 	SH
 }
+pulled() {
+	on_exit 'lab sh n1 rm -f /run/mosix-fail/job.carries'
+	test_number job/carries 0 n1
+	connects "$@"
+}
 try "a held call is made once if its guest is killed before the verdict" connects n2 tether.judge n2
-try "or before the move home" connects n1 daemon.pull n2
-try "or during the dump" connects n2 ckpt.seized n2
-try "or after its vote" connects n1 ckpt.restored n2
-try "or if the guest at home is killed after the commit" connects n1 daemon.move.commit-persisted n1
+try "or before the move home, if its deputy carries no sockets" pulled n1 daemon.pull n2
+try "or during the dump" pulled n2 ckpt.seized n2
+try "or after its vote" pulled n1 ckpt.restored n2
+try "or if the guest at home is killed after the commit" pulled n1 daemon.move.commit-persisted n1
 
 # The stopped mosix-run keeps the job in its kill().
 signals_once() {

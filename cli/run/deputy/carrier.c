@@ -13,11 +13,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utlist.h>
+#include <linux/inet_diag.h>
 
 #include "cli/run/family/real_socket.h"
 #include "cli/run/user/user_fd.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/system/sock_diag.h"
 
 #define HANDSHAKE_MS 100 /* on loopback it takes longer only if the server's queue is full */
 #define EVENTS_MAX 64
@@ -40,7 +42,7 @@ struct carrier {
 	uint64_t epoch;
 	struct held *list;
 	int epoll, hatch[2];
-	bool is_blocked; /* as the guest knows it */
+	int32_t blocked; /* enum lane_blocked, as the guest knows it */
 };
 
 struct carrier *carrier_new(struct lane *lane)
@@ -112,6 +114,7 @@ static void drop_options(int fd)
 	(void)socket_set_int(fd, SOL_SOCKET, SO_PEEK_OFF, -1);
 	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){0}, sizeof(struct linger));
 	(void)socket_set_int(fd, IPPROTO_TCP, TCP_CORK, 0);
+	(void)socket_set_int(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 0);
 	(void)socket_set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
 }
 
@@ -145,9 +148,31 @@ static int adopt(struct carrier *c, int fd, uint32_t id, enum carried_mode mode)
 
 /* ------------------------------------------------------------------------- the job's calls */
 
+static int note_device(void *has_device, const struct sock_diag_report *report)
+{
+	*(bool *)has_device = ((const struct inet_diag_msg *)report->head)->id.idiag_if;
+	return 0;
+}
+
+/* mosixd binds such a port to a device. Only it knows whether that leads back to this very job. */
+static bool is_forwarded_port(const struct socket_name *to)
+{
+	const struct flow flow = {socket_address_ip(&to->ip), socket_address_ip(&to->ip),
+				  to->ip.in.sin_port, 0};
+	_cleanup_fd_ int diag = sock_diag_open(0);
+	bool has_device = false;
+
+	(void)sock_diag_find_tcp(
+		diag, &flow,
+		&(struct sock_diag_reader){sizeof(struct inet_diag_msg), note_device, &has_device});
+	return has_device;
+}
+
 /* Returns -EINPROGRESS if the server takes no client now. */
 static int connect_now(int fd, const struct socket_name *to)
 {
+	if (to->any.sa_family != AF_UNIX && is_forwarded_port(to))
+		return -EXDEV;
 	if (connect(fd, &to->any, to->len) == 0)
 		return 0;
 	if (errno != EINPROGRESS)
@@ -206,7 +231,7 @@ static int accept_client(struct held *listener)
 {
 	int fd;
 
-	if (!listener || listener->state != HELD_KNOCKED)
+	if (!listener || (listener->state != HELD_KNOCKED && listener->state != HELD_LISTENER))
 		return -EINVAL;
 	listener->state = HELD_LISTENER;
 	listener->is_due = true;
@@ -292,7 +317,7 @@ static void follow_epoch(struct carrier *c)
 	if (c->epoch == lane_epoch(c->lane))
 		return;
 	c->epoch = lane_epoch(c->lane);
-	c->is_blocked = false;
+	c->blocked = 0;
 	DL_FOREACH (c->list, h)
 		real_socket_disown(&h->socket);
 }
@@ -316,7 +341,7 @@ static int serve_one(struct carrier *c, struct held *h)
 
 static int serve_due(struct carrier *c)
 {
-	bool is_blocked = false;
+	int32_t blocked = 0;
 	struct held *h, *next;
 	int r = 0;
 
@@ -324,10 +349,12 @@ static int serve_due(struct carrier *c)
 		if (r == 0 && h->is_due)
 			r = serve_one(c, h);
 	DL_FOREACH (c->list, h)
-		is_blocked |= h->socket.id && real_socket_has_output(&h->socket);
-	if (is_blocked != c->is_blocked)
-		lane_tell(c->lane, LANE_BLOCKED, 0, is_blocked);
-	c->is_blocked = is_blocked;
+		if (real_socket_has_output(&h->socket))
+			blocked |= (h->socket.id ? LANE_BLOCKED_OPEN : 0) |
+				   (h->socket.is_read ? 0 : LANE_BLOCKED_SHARED);
+	if (blocked != c->blocked)
+		lane_tell(c->lane, LANE_BLOCKED, 0, blocked);
+	c->blocked = blocked;
 	return r;
 }
 

@@ -64,11 +64,37 @@ static void write_output(struct real_socket *s)
 			continue;
 		fifo_drop(&s->output, LENGTH_BYTES + len);
 		s->begun_bytes = 0;
-		s->written_bytes += len;
+		s->written_bytes += len + LANE_RECORD_BYTES;
 	}
 	if (s->is_output_ending)
 		(void)shutdown(s->fd, SHUT_WR);
 	s->is_output_ending = false;
+}
+
+/* Any user may have twice the usual buffer. One that TCP has tuned is larger than that. */
+static void overfill(struct real_socket *s)
+{
+	const int size = socket_get_int(s->fd, SOL_SOCKET, SO_SNDBUF);
+	const int locks = socket_get_int(s->fd, SOL_SOCKET, SO_BUF_LOCK);
+
+	if (s->is_tcp && !(locks & SEND_BUFFER_IS_SET))
+		return;
+	s->is_overfull = true;
+	(void)socket_set_int(s->fd, SOL_SOCKET, SO_SNDBUF, INT_MAX);
+	write_output(s);
+	(void)socket_set_int(s->fd, SOL_SOCKET, SO_SNDBUF, size / 2);
+	(void)socket_set_int(s->fd, SOL_SOCKET, SO_BUF_LOCK, locks);
+}
+
+/* A shared connection's stand-in is small, so the job needs all room in the real one. */
+static void ask_for_output(struct real_socket *s)
+{
+	if (s->written_bytes < LANE_OUTPUT_WINDOW / 4 ||
+	    ((s->is_read || s->is_overfull) && !s->has_failed && !fd_poll(s->fd, POLLOUT, 0)))
+		return;
+	lane_tell(s->lane, LANE_TAKEN, s->id, (int32_t)s->written_bytes);
+	s->written_bytes = 0;
+	s->is_overfull = false;
 }
 
 /* Returns 1 if the guest now has all input, 0 if not, or -ENOMEM. */
@@ -105,6 +131,8 @@ int real_socket_serve(struct real_socket *s)
 	int events, has_all;
 
 	write_output(s);
+	if (s->output.len)
+		overfill(s);
 	if (!s->id)
 		return 0;
 	/* Look before the input, because more may arrive together with its end. */
@@ -121,10 +149,7 @@ int real_socket_serve(struct real_socket *s)
 	if (ends & ~s->told_ends)
 		lane_tell(s->lane, LANE_END, s->id, (int32_t)ends);
 	s->told_ends |= ends;
-	if (s->written_bytes >= LANE_WINDOW / 4) {
-		lane_tell(s->lane, LANE_TAKEN, s->id, (int32_t)s->written_bytes);
-		s->written_bytes = 0;
-	}
+	ask_for_output(s);
 	return 0;
 }
 

@@ -2,6 +2,9 @@
 /*
  * One connection that the deputy holds for its job. Input stays in the socket until the job has
  * read its copy. So the socket is exactly as the job has left it whenever the job takes it back.
+ *
+ * The job's writes have returned already, so their bytes should be in the socket before it exits or
+ * comes home. We therefore keep room for them: we slow the job down early, and may overfill.
  */
 #ifndef MOSIX_CLI_RUN_FAMILY_REAL_SOCKET_H
 #define MOSIX_CLI_RUN_FAMILY_REAL_SOCKET_H
@@ -23,7 +26,7 @@ struct real_socket {
 	struct fifo output;     /* records, each behind its u32 length */
 	size_t begun_bytes;     /* of the first one */
 	uint32_t written_bytes; /* without a LANE_TAKEN so far */
-	bool is_output_ending, has_failed;
+	bool is_output_ending, has_failed, is_overfull;
 };
 
 /*

@@ -43,14 +43,18 @@ static enum carried_mode judge_socket(int fd)
 	const bool is_connection = is_known && f.state == SOCKET_CONNECTED;
 
 	if (is_shared_socket(fd)) {
-		if (is_connection && f.family == AF_UNIX)
+		if (is_connection && f.family == AF_UNIX &&
+		    (open_file_is_same(fd, STDOUT_FILENO) || open_file_is_same(fd, STDERR_FILENO)))
 			return CARRIED_SHARED;
 		return fd > STDERR_FILENO ? CARRIED_KEPT : NOT_CARRIED;
 	}
 	if (is_connection)
 		return socket_facts_is_local(&f) ? CARRIED_OWN : NOT_CARRIED;
-	return is_known && (f.state == SOCKET_BOUND || f.state == SOCKET_LISTENS) ? CARRIED_OWN
-										  : NOT_CARRIED;
+	/* A server at a unix socket often forks workers, which leave best from the parent job. */
+	return is_known && f.family != AF_UNIX &&
+			       (f.state == SOCKET_BOUND || f.state == SOCKET_LISTENS)
+		       ? CARRIED_OWN
+		       : NOT_CARRIED;
 }
 
 /* Such a lock belongs to this process, and could not follow the file to the job. */

@@ -14,6 +14,7 @@
 #include "common/number.h"
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
+#include "job/link/pull_text.h"
 #include "policy/family/talk.h"
 
 /* No event says that the job has read or closed, so we look, ever more rarely. */
@@ -21,7 +22,8 @@
 #define LOOK_LAST_SECONDS 0.25
 /* The kernel doubles this. All that waits then fits into one record, so no write is torn. */
 #define SHARED_BUFFER_BYTES (10 << 10)
-#define PASSED "a descriptor, credentials or urgent data wait in one of its sockets"
+#define BLOCKED_SECONDS 10
+#define PASSED "it gets a descriptor, credentials or urgent data through a socket" PULL_WAITS
 #define CHATTY "it talks more than it computes"
 
 struct entry {
@@ -49,7 +51,13 @@ struct carried {
 	uint32_t last_id;
 	struct request *requests; /* oldest first */
 	ev_timer look;
-	bool is_blocked, has_failed;
+	int32_t blocked;         /* enum lane_blocked */
+	ev_tstamp blocked_since; /* 0 once the user knows */
+	struct {
+		uint64_t asked, answered, passed;
+		uint64_t lane_mark; /* after the last one */
+	} fences;
+	bool has_failed;
 	const char *wish;
 
 	struct socket_talk talk; /* since @talk_began */
@@ -268,6 +276,33 @@ void carried_ask(struct carried *c, struct lane_record request, carried_result_f
 	lane_send(c->lane, request);
 }
 
+static void on_fence(void *arg, uint32_t id, int32_t value, const struct socket_facts *unused)
+{
+	((struct carried *)arg)->fences.answered++;
+}
+
+uint64_t carried_fence(struct carried *c)
+{
+	if (!lane_epoch(c->lane) || job_copy_is_at_home(c->copy))
+		return 0;
+	for (struct carried_entry *e = NULL; (e = carried_next(c, e));)
+		if (e->mode == CARRIED_SHARED)
+			socket_flow_flush(&e->flow);
+	if (job_copy_is_running(c->copy))
+		carried_flush(c);
+	if (lane_mark(c->lane) != c->fences.lane_mark) {
+		carried_ask(c, (struct lane_record){.kind = LANE_SYNC}, on_fence, c);
+		c->fences.lane_mark = lane_mark(c->lane);
+		c->fences.asked++;
+	}
+	return c->fences.asked;
+}
+
+bool carried_has_passed(const struct carried *c, uint64_t fence)
+{
+	return c->has_failed || c->fences.passed >= fence;
+}
+
 static int take_result(struct carried *c, const struct lane_record *record)
 {
 	_cleanup_free_ struct request *r = c->requests;
@@ -290,8 +325,10 @@ static int take_record(struct carried *c, const struct lane_record *r)
 
 	if (r->kind == LANE_RESULT)
 		return take_result(c, r);
-	if (r->kind == LANE_BLOCKED)
-		c->is_blocked = r->value;
+	if (r->kind == LANE_BLOCKED) {
+		c->blocked = r->value;
+		c->blocked_since = ev_now(event_loop);
+	}
 	if (!e)
 		return 0;
 	e->is_due = true;
@@ -344,6 +381,8 @@ void carried_serve(struct carried *c, enum flow_pace pace)
 	while (r == 0 && lane_next(c->lane, &record)) {
 		r = take_record(c, &record);
 		lane_done(c->lane, &record);
+		if (!(c->blocked & LANE_BLOCKED_SHARED))
+			c->fences.passed = c->fences.answered;
 		look_soon(c);
 	}
 	serve_entries(c, c->copy->init ? pace : FLOW_FLUSH);
@@ -388,9 +427,21 @@ void carried_watch(struct carried *c)
 		look_soon(c);
 }
 
+bool carried_may_need_home(const struct carried *c)
+{
+	for (const struct carried_entry *e = NULL; (e = carried_next(c, e));) {
+		const struct socket_facts *f = &e->stand_in.facts;
+
+		if (e->mode != CARRIED_OWN || f->family == AF_UNIX || f->state == SOCKET_BOUND ||
+		    (f->state == SOCKET_LISTENS && socket_name_is_any(&f->local)))
+			return true;
+	}
+	return false;
+}
+
 bool carried_is_blocked(const struct carried *c)
 {
-	return c->is_blocked;
+	return c->blocked & LANE_BLOCKED_OPEN;
 }
 
 /* The job may have passed a stand-in to a process of this node, which must not keep it alive. */
@@ -409,6 +460,21 @@ bool carried_is_finished(const struct carried *c)
 void carried_want_home(struct carried *c, const char *why)
 {
 	c->wish = why;
+}
+
+bool carried_allows_pull(struct carried *c, const char *why)
+{
+	if (!carried_is_blocked(c))
+		return true;
+	if (why != c->wish && c->blocked_since > 0 &&
+	    ev_now(event_loop) > c->blocked_since + BLOCKED_SECONDS) {
+		c->blocked_since = 0;
+		daemon_tell_user(c->daemon,
+				 "%s; it waits to come home until a peer has read its output from "
+				 "a full socket",
+				 why);
+	}
+	return false;
 }
 
 const char *carried_find_wish(const struct carried *c)

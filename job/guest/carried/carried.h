@@ -27,9 +27,11 @@ struct carried_entry {
 	struct accepts {
 		bool has_knock;  /* a client waits at home */
 		bool has_decoy;  /* in the stand-in's queue, so that it is readable */
+		bool has_asked;  /* the deputy, for a call that does not wait */
 		bool is_awaited; /* by a call that the tether holds */
 		int surplus;  /* accept() calls that have gone on, minus the connections for them */
 		pid_t caller; /* of all those, or -1 if there were several */
+		uint64_t caller_ticks; /* its CPU time then */
 	} accepts;
 };
 
@@ -67,9 +69,17 @@ void carried_ask(struct carried *c, struct lane_record request, carried_result_f
 void carried_serve(struct carried *c, enum flow_pace pace);
 /* Puts what the running job has written or closed into the lane, as far as the windows allow. */
 void carried_flush(struct carried *c);
+/*
+ * The second is true once the deputy has written what the job had written before the first. Output
+ * to a full socket that only the job has does not count.
+ */
+uint64_t carried_fence(struct carried *c);
+bool carried_has_passed(const struct carried *c, uint64_t fence);
 /* Call it before the loop waits. */
 void carried_watch(struct carried *c);
 
+/* True if the job has more than TCP sockets on loopback, and so must stay able to come home. */
+bool carried_may_need_home(const struct carried *c);
 /* True while the job's output waits for room at home, so that it cannot get its sockets back. */
 bool carried_is_blocked(const struct carried *c);
 /* True once the deputy has all that the ended job has written. */
@@ -79,7 +89,9 @@ bool carried_is_finished(const struct carried *c);
 void carried_count_call(struct carried *c);
 /* The job should come home, for the static reason @why. */
 void carried_want_home(struct carried *c, const char *why);
-/* Returns that reason, or NULL. */
+/* False while it is blocked. If that lasts, the user learns @why the job waits. */
+bool carried_allows_pull(struct carried *c, const char *why);
+/* Returns the reason of carried_want_home(), or NULL. */
 const char *carried_find_wish(const struct carried *c);
 /* It cannot come now. The wish stays if a socket's input has to wait for that. */
 void carried_give_up(struct carried *c);

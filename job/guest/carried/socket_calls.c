@@ -20,6 +20,7 @@
 #include "job/guest/event_loop.h"
 
 #define PAUSE_SECONDS 0.2 /* without requests, for a move */
+#define TICK_NSEC 10000000
 #define DECOY_MS 1000
 #define FULL_TRIES 8 /* at a server whose queue is full */
 #define TOO_MANY "it has more connections than it can have on another node"
@@ -81,6 +82,9 @@ static void on_accepted(void *arg, uint32_t id, int32_t value, const struct sock
 
 	s->asked_count--;
 	s->accepting = 0;
+	if (l)
+		l->accepts.has_knock =
+			false; /* the deputy knocks again if a further client waits */
 	if (add_socket(s, id, value, fits ? facts : NULL, l) == 0 && l)
 		l->accepts.surplus--;
 	if (value == -EMFILE || value == -ENFILE) {
@@ -124,6 +128,25 @@ static bool is_nonblocking(const struct held_call *call)
 	       number_after(info, "\nflags:", 8) & O_NONBLOCK;
 }
 
+static uint64_t cpu_ticks(pid_t tid)
+{
+	_cleanup_free_ char *text = NULL;
+
+	return proc_read(tid, "schedstat", &text) < 0 ? UINT64_MAX
+						      : number_after(text, "", 10) / TICK_NSEC;
+}
+
+/* A signal or a time limit may have ended its accept(). */
+static bool has_caller_left(const struct accepts *a)
+{
+	struct held_call now;
+
+	if (a->caller <= 0)
+		return false;
+	return held_call_of(a->caller, &now) ? now.number != SYS_accept && now.number != SYS_accept4
+					     : cpu_ticks(a->caller) - a->caller_ticks > 1;
+}
+
 /* A call that must wait does so in the kernel, where signals reach it. */
 static int advance_accept(struct socket_calls *s, const struct held_call *call)
 {
@@ -139,17 +162,23 @@ static int advance_accept(struct socket_calls *s, const struct held_call *call)
 		return SOCKET_CALL_NEEDS_HOME;
 	a->has_decoy = false;
 	has_client = stand_in_has_client(&l->stand_in);
+	/* The job may know of a client whose knock is still on its way. */
+	if (!has_client && !a->has_asked && is_nonblocking(call))
+		a->has_knock = a->has_asked = true;
 	if (!has_client && a->has_knock)
 		ask_for_client(s, l);
 	a->is_awaited = !has_client && (a->has_knock || s->accepting == l->id);
 	if (a->is_awaited)
 		return SOCKET_CALL_WAITS;
+	a->has_asked = false;
 	if (!has_client && is_nonblocking(call))
 		return -EAGAIN;
 	/* If only this thread has called, its earlier call was interrupted. */
 	if (a->surplus <= 0 || a->caller == call->tid)
-		*a = (struct accepts){
-			.has_knock = a->has_knock, .surplus = -has_client, .caller = call->tid};
+		*a = (struct accepts){.has_knock = a->has_knock,
+				      .surplus = -has_client,
+				      .caller = call->tid,
+				      .caller_ticks = cpu_ticks(call->tid)};
 	else
 		a->caller = -1;
 	a->surplus++;
@@ -164,6 +193,10 @@ static void serve_listener(struct socket_calls *s, struct carried_entry *l)
 	if (!a->has_knock || l->stand_in.facts.state != SOCKET_LISTENS || a->has_decoy ||
 	    stand_in_has_client(&l->stand_in))
 		return;
+	if (s->accepting == l->id)
+		return;
+	if (a->surplus > 0 && has_caller_left(a))
+		a->surplus = 0;
 	if (a->surplus > 0 || a->is_awaited) {
 		ask_for_client(s, l);
 		return;

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <sys/syscall.h>
 
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/number.h"
 #include "common/system/proc.h"
@@ -29,7 +30,7 @@ bool trapped_call_is_deaf(const struct carried *c, const char *name)
 	return e ? e->mode == CARRIED_SHARED : is_blank(name);
 }
 
-int trapped_call_find_use(const struct carried *c, const struct held_call *call)
+static int find_deaf(const struct carried *c, const struct held_call *call)
 {
 	const struct trapped_use use = traps_find_use(call);
 
@@ -42,12 +43,32 @@ int trapped_call_find_use(const struct carried *c, const struct held_call *call)
 	return -1;
 }
 
+static bool is_in_vfork(pid_t pid)
+{
+	struct proc_stat st;
+
+	return proc_stat(pid, &st) == 0 && tasks_is_memory_shared(pid, st.parent);
+}
+
+int trapped_call_find_use(const struct carried *c, const struct held_call *call)
+{
+	static int escaped = -1; /* this one has got a number without a trap */
+	const int fd = call->number == SYS_arch_prctl ? escaped : find_deaf(c, call);
+
+	if (fd < 0 || !traps_is_duplication(call) || !is_in_vfork(call->tid))
+		return fd;
+	escaped = fd;
+	return -1;
+}
+
 /* A signal can make any held call fail with EINTR, which no program expects of a file. */
 void trapped_call_note_vain(struct carried *c, const struct held_call *call)
 {
 	static unsigned int calls, risky_calls;
 	_cleanup_free_ char *status = NULL;
 
+	if (call->number == SYS_arch_prctl)
+		return;
 	carried_count_call(c);
 	if (++calls % SAMPLED_CALLS || proc_read(call->tid, "status", &status) < 0 ||
 	    !(number_after(status, "\nSigCgt:", 16) & RECURRING_SIGNALS))

@@ -97,10 +97,11 @@ static int arrive(struct travel *t, const struct item *i)
 static int finish_arrival(struct travel *t, const struct traps *traps)
 {
 	lane_tell(t->lane, LANE_RESUME, 0, 0);
+	if (job_copy_is_at_home(t->copy))
+		return 0;
 	if (!traps_fit(traps))
 		return -EMFILE;
-	if (!job_copy_is_at_home(t->copy))
-		t->copy->traps = *traps;
+	t->copy->traps = *traps;
 	return 0;
 }
 
@@ -221,8 +222,11 @@ void travel_begin(struct travel *t, const struct carriable *found, bool may_go_h
 	t->state = TRAVEL_BEGUN;
 	t->attempt = carried_new_id(t->carried);
 	t->gift_count = 0;
-	if (!job_copy_is_at_home(t->copy))
+	/* A search among stand-ins finds only the kept ones' numbers. */
+	if (!job_copy_is_at_home(t->copy)) {
 		t->found.traps = t->copy->traps;
+		memcpy(t->found.traps.kept, found->traps.kept, sizeof(found->traps.kept));
+	}
 	snapshot_hide(t->found.files, t->found.count);
 }
 

@@ -47,6 +47,7 @@ struct trial {
 	const struct job_copy *copy;
 	const struct held_call *call;
 	struct verdict *verdict;
+	const struct tether_question *question;
 	struct socket_request *socket;
 	bool is_carriable; /* the deputy could have such a socket */
 	union {
@@ -149,10 +150,11 @@ static void judge_ip_connect(struct trial *t)
 	const unsigned int port = ntohs(t->address.v4.sin_port);
 	char protocol[32];
 
-	/* Such a connection would keep the job from coming home for an inherited descriptor. */
-	if (!is_this_machine(t, s) && t->is_carriable && port != DNS_PORT &&
-	    traps_exist(&t->copy->traps))
-		pull(t, "connects to another machine, and has inherited descriptors");
+	/* Such a connection would keep the job from coming home later. */
+	t->verdict->dials_out = !is_this_machine(t, s) && t->call->number == SYS_connect && port &&
+				port != DNS_PORT;
+	if (t->verdict->dials_out && t->question->may_need_home)
+		pull(t, "connects to another machine, and has sockets or inherited files at home");
 	if (!is_this_machine(t, s) || !port)
 		return;
 	if (strncmp(find_protocol(t, protocol), "TCP", 3) == 0)
@@ -249,6 +251,9 @@ static void judge_ip_bind(struct trial *t)
 	}
 	if (t->copy->spec->user_placed)
 		return;
+	/* The job may bind only to connect, and could not come home for that. */
+	if (t->question->has_dialled_out && !memcmp(s->name, &in6addr_any, s->name_len))
+		t->is_carriable = false;
 	/* UDP has no listen(), and the filter cannot see where sendmsg() sends to. */
 	if (port)
 		pull(t, "binds to port %u", port);
@@ -448,8 +453,11 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		      struct judgement *ret)
 {
 	const struct held_call *call = &q->call;
-	struct trial t = {
-		.copy = c, .call = call, .verdict = &ret->verdict, .socket = &ret->socket};
+	struct trial t = {.copy = c,
+			  .call = call,
+			  .question = q,
+			  .verdict = &ret->verdict,
+			  .socket = &ret->socket};
 
 	FAIL_POINT("tether/judge");
 	if (call->number == SYS_kill || call->number == SYS_setsid || call->number == SYS_setpgid) {

@@ -33,6 +33,7 @@ struct verdict {
 	} kind;
 	bool is_datagram;    /* a sendto() with an IP or unix address */
 	bool reaches_nobody; /* a socket call for the kernel, or for no socket outside the job */
+	bool dials_out;      /* a connect() to another machine */
 	bool must_wait;      /* a pull; the call cannot go on here even if the job stays */
 	struct service service;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
@@ -43,7 +44,9 @@ bool tether_is_ipc_call(int number);
 
 struct tether_question {
 	struct held_call call;
-	struct ucred peer; /* for SO_PEERCRED */
+	struct ucred peer;  /* for SO_PEERCRED */
+	bool may_need_home; /* for its carried descriptors */
+	bool has_dialled_out;
 };
 
 struct judgement {

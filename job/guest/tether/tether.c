@@ -38,6 +38,7 @@
 #include "job/guest/tether/receiver.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
+#include "job/link/pull_text.h"
 #include "job/watcher/deputy_call.h"
 #include "policy/family/programs.h"
 
@@ -73,7 +74,7 @@ struct call {
 	struct verdict verdict;
 	struct deputy_call for_deputy;
 	struct socket_request *socket; /* or NULL */
-	uint64_t lane_mark;            /* for VERDICT_FLUSH */
+	uint64_t fence;                /* for VERDICT_FLUSH */
 	unsigned int round_trips; /* to the deputy, after which it goes on; 0: it wants a result */
 	ev_tstamp asked_at;
 	struct call *prev, *next;
@@ -93,7 +94,7 @@ struct tether {
 	ev_tstamp wished_at;
 
 	struct receiver *receiver; /* NULL until the first listener */
-	bool has_lost_listener, has_refused_mapping;
+	bool has_lost_listener, has_refused_mapping, has_dialled_out;
 	ev_io received;
 	struct call *calls; /* oldest first */
 	size_t call_count;
@@ -256,6 +257,7 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 
 	c->is_judged = true;
 	c->verdict = j->verdict;
+	t->has_dialled_out |= c->verdict.dials_out;
 	c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
 	if (fetched == FETCHED_NEEDS_HOME)
 		c->verdict = (struct verdict){.kind = VERDICT_PULL, .text = SHARED_PIPE};
@@ -373,7 +375,9 @@ void tether_note_lent(struct tether *t, unsigned int stream)
 
 static void judge_call(struct tether *t, const struct call *c)
 {
-	struct tether_question question = {.call = c->what};
+	struct tether_question question = {.call = c->what,
+					   .may_need_home = carried_may_need_home(t->carried),
+					   .has_dialled_out = t->has_dialled_out};
 
 	if (!trapped_call_find_peer(t->carried, &c->what, &question.peer))
 		return;
@@ -451,8 +455,7 @@ static void request_pull(const struct tether *t, const char *text, struct servic
 {
 	Mosix__Pull m = MOSIX__PULL__INIT;
 
-	/* At home the job would be waiting in that write. */
-	if (carried_is_blocked(t->carried) && !s->kind)
+	if (!s->kind && !carried_allows_pull(t->carried, text))
 		return;
 	has_asked_for_pull = true;
 	m.has_job = m.has_gen = true;
@@ -468,7 +471,11 @@ static void request_pull(const struct tether *t, const char *text, struct servic
 
 static void ask_for_pull(const struct tether *t, struct call *c)
 {
-	request_pull(t, c->verdict.text, &c->verdict.service);
+	char text[PULL_TEXT_MAX + sizeof(PULL_WAITS)];
+
+	snprintf(text, sizeof(text), "%s%s", c->verdict.text,
+		 c->verdict.must_wait ? PULL_WAITS : "");
+	request_pull(t, text, &c->verdict.service);
 	c->asked_at = ev_now(event_loop);
 }
 
@@ -717,7 +724,7 @@ static void advance_sockets(struct tether *t)
 		if (c->verdict.kind == VERDICT_SOCKET)
 			advance_socket(t, c);
 		else if (c->verdict.kind == VERDICT_FLUSH &&
-			 lane_has_reached(streams_lane(t->streams), c->lane_mark))
+			 carried_has_passed(t->carried, c->fence))
 			sort_call(t, c);
 	}
 	socket_calls_serve(t->sockets);
@@ -852,8 +859,7 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 	} else if (use == SOCKET_USE_NEEDS_HOME) {
 		pull_for(c, "uses credentials or urgent data on", (int)c->what.args[0]);
 	} else if (is_news(&c->what) && carried_count(t->carried) && job_copy_is_running(t->copy)) {
-		carried_flush(t->carried);
-		c->lane_mark = lane_mark(streams_lane(t->streams));
+		c->fence = carried_fence(t->carried);
 		c->is_judged = true;
 		c->verdict.kind = VERDICT_FLUSH;
 	} else {

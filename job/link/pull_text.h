@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The reason for a pull ends in these words if the job cannot go on where it is. */
+#ifndef MOSIX_JOB_LINK_PULL_TEXT_H
+#define MOSIX_JOB_LINK_PULL_TEXT_H
+
+#define PULL_WAITS ", which works only at home"
+
+#endif
