@@ -1,6 +1,7 @@
 """Makes each new process of multiprocessing compute until it has left home, and notes in $PLACES where it then is."""
 import os
 import time
+from multiprocessing.heap import Heap
 from multiprocessing.process import BaseProcess
 
 bootstrap = BaseProcess._bootstrap
@@ -21,3 +22,5 @@ def leave_first(*args, **options):
 
 
 BaseProcess._bootstrap = leave_first
+# Otherwise the shared memory of one test would keep the forks of all later ones at home.
+Heap._DISCARD_FREE_SPACE_LEVEL = 0

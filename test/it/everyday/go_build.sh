@@ -2,6 +2,9 @@
 # go starts a compiler for each package. It caches their messages, so those are part of the result.
 set -euo pipefail
 export GOCACHE=$PWD/.cache GOFLAGS=-trimpath GOPROXY=off GOTOOLCHAIN=local
+# As in the recipe: with telemetry, all compilers write to one mapped file, and so stay at home.
+export XDG_CONFIG_HOME=$PWD/.config
+go telemetry off
 printf 'module parts\ngo 1.24\n' >go.mod
 for part in part{1..24}; do
 	mkdir "$part"
