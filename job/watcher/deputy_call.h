@@ -42,6 +42,8 @@
 #define DEPUTY_KILL_SIGNAL 63
 #define DEPUTY_KILL_PROCESS 0x6d6b6c70
 #define DEPUTY_KILL_GROUP 0x6d6b6c67
+/* The value of a SIGCONT that follows it, and is not meant for the job. */
+#define DEPUTY_STAY_AWAKE 0x6d6b6c61
 
 static inline bool deputy_call_is_kill(int sig, int code, int value)
 {

@@ -24,6 +24,7 @@ struct job_control {
 	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
 	bool cont_under_way;      /* after a SIGSTOP: the job has not been continued yet */
 	bool cont_again;          /* repeat LINK_CONT once the job has all keys: ^Z may be one */
+	bool is_killed;
 };
 
 struct job_control *job_control_new(struct job_control_parts parts)
@@ -74,7 +75,7 @@ void job_control_stop(struct job_control *j, int sig, bool group)
 	outputs_flush(j->parts.outputs);
 	j->stop_deadline_ms = 0;
 	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
-	if (is_pending(SIGCONT))
+	if (j->is_killed || is_pending(SIGCONT))
 		return;
 	terminal_set_cooked(j->parts.terminal);
 	/* A shell waits until the whole group stops, including a script or "time" around us. */
@@ -88,6 +89,11 @@ void job_control_stop(struct job_control *j, int sig, bool group)
 	if (sig == SIGTTIN || sig == SIGTTOU)
 		terminal_note_no_job_control(j->parts.terminal);
 	continue_job(j);
+}
+
+void job_control_note_kill(struct job_control *j)
+{
+	j->is_killed = true;
 }
 
 void job_control_expect_stop(struct job_control *j)

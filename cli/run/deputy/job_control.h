@@ -33,6 +33,8 @@ void job_control_expect_stop(struct job_control *j);
 void job_control_on_stopped(struct job_control *j, int sig);
 /* Handles a SIGCONT. */
 void job_control_on_continued(struct job_control *j);
+/* Call it when a SIGKILL goes to the job. The deputy then never stops itself again. */
+void job_control_note_kill(struct job_control *j);
 /* Stops the deputy, or with @group its process group, so that the user gets the shell back. */
 void job_control_stop(struct job_control *j, int sig, bool group);
 

@@ -218,7 +218,8 @@ static void on_signal(struct signals *s, const struct signalfd_siginfo *info)
 	if ((sig == SIGPIPE || sig == SIGXFSZ) && (pid_t)info->ssi_pid == getpid())
 		return; /* from a write() of ours */
 	if (sig == SIGCONT) {
-		job_control_on_continued(s->parts.job_control);
+		if (info->ssi_code != SI_QUEUE || info->ssi_int != DEPUTY_STAY_AWAKE)
+			job_control_on_continued(s->parts.job_control);
 		return;
 	}
 	if (sig == SIGWINCH)
@@ -232,8 +233,10 @@ static void on_signal(struct signals *s, const struct signalfd_siginfo *info)
 			restore_terminal_and_die(s, sig);
 		return;
 	}
-	if (is_kill && !s->kill_deadline_ms)
+	if (is_kill && !s->kill_deadline_ms) {
 		s->kill_deadline_ms = clock_ms() + KILL_WAIT_MS;
+		job_control_note_kill(s->parts.job_control);
+	}
 	group = is_kill ? info->ssi_int == DEPUTY_KILL_GROUP
 			: group_witness_saw(&s->witness, sig) || typed;
 	if (group && is_end_of_outer_job(info) && connection_terminate_all(s->parts.connection))
@@ -245,12 +248,27 @@ static void on_signal(struct signals *s, const struct signalfd_siginfo *info)
 		job_control_expect_stop(s->parts.job_control);
 }
 
+static bool may_be_killed(const struct signals *s)
+{
+	sigset_t set;
+
+	return s->parts.opts->automatic && sigpending(&set) == 0 &&
+	       sigismember(&set, DEPUTY_KILL_SIGNAL) == 1;
+}
+
+/* The kernel gives us SIGCONT first, but a stopped job must not run on before it is killed. */
 void signals_read(struct signals *s)
 {
-	struct signalfd_siginfo info;
+	struct signalfd_siginfo info, later = {0};
 
-	while (read(s->fd, &info, sizeof(info)) == (ssize_t)sizeof(info))
-		on_signal(s, &info);
+	while (read(s->fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
+		if (info.ssi_signo == SIGCONT && may_be_killed(s))
+			later = info;
+		else
+			on_signal(s, &info);
+	}
+	if (later.ssi_signo)
+		on_signal(s, &later);
 }
 
 int64_t signals_deadline_ms(const struct signals *s)

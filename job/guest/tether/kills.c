@@ -82,8 +82,10 @@ static void ask_deputy(const struct target *t, int value)
 	info.si_int = value;
 	if (pidfd_send_signal(t->dir, DEPUTY_KILL_SIGNAL, &info, 0) < 0)
 		(void)pidfd_send_signal(t->dir, SIGKILL, NULL, 0);
-	else if (t->is_stopped)
-		(void)pidfd_send_signal(t->dir, SIGCONT, NULL, 0);
+	/* One that runs may be about to stop. */
+	info.si_signo = SIGCONT;
+	info.si_int = DEPUTY_STAY_AWAKE;
+	(void)pidfd_send_signal(t->dir, SIGCONT, t->is_stopped ? NULL : &info, 0);
 }
 
 static bool kill_process(const struct job_copy *c, pid_t pid)
