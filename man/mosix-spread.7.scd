@@ -104,6 +104,8 @@ A process stays at home if:
   in WAL mode;
 - it shares memory, as with *multiprocessing.Value*;
 - it listens at a unix socket, as Python's fork server does;
+- it has threads or has used SEM_UNDO, and a System V semaphore that its user may change has been used
+  since it began;
 - it has more than 200 sockets and inherited files, or shares a descriptor above 1023;
 - as a new program, it has no standard output or error;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
@@ -120,7 +122,9 @@ it. Opening a further lock of its pool fails, with a message.
 Balancing takes a child away again a few seconds after its reason has gone. The child stays while it
 maps a file for writing, shares a named pipe, or talks more than it computes. It also
 stays while its user's System V semaphores or queues are in use. If it soon comes back, it waits four
-times as long as before, and 13 minutes at most. A drain and *mosixctl migrate* do not wait.
+times as long as before, and 13 minutes at most. A drain does not wait, but leaves a child that shares
+something. *mosixctl migrate* and a lack of memory move it with a warning, unless it may hold a semaphore
+with SEM_UNDO.
 
 A child spreads in turn. If several of its processes wait for a CPU for two seconds while another node
 has one free, it comes home, and they leave it by the rules above. So *make -j* works below a script
@@ -218,6 +222,7 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   child has not ended and delivered its output after three seconds. The child may then live a moment
   longer, its descendants die with it, and its output that is still on the way is dropped.
   *mosix-run* says so, unless the parent job ends first.
+- A SIGSTOP just after a SIGKILL stops the deputy, so *wait*(2) needs a SIGCONT or another SIGKILL.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
 - _/proc_ shows a child only its own processes, and shows the parent job a deputy. For Python,
   _/proc/PID/environ_ may have a further LD_PRELOAD.

@@ -102,6 +102,15 @@ static bool is_job_memory(const struct proc_file *file)
 }
 
 /* Packages replace their files, and the C library checks the age of what it finds in the caches. */
+bool shared_files_is_private(const char *name)
+{
+	/* Only monitors read the last one, which every Java program makes. */
+	static const char *const unshared[] = {"/memfd:", "/dev/zero", OWN_SHM_IN_FAMILY,
+					       "/tmp/hsperfdata_", NULL};
+
+	return word_list_has_prefix_of(unshared, name);
+}
+
 bool shared_files_may_change(const char *name)
 {
 	static const char *const system[] = {"/usr/lib", "/usr/share/", "/var/cache/nscd/",

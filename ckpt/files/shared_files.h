@@ -39,6 +39,8 @@ bool shared_files_has_named_pipe(struct snapshot *job);
 bool shared_files_expects_at_pipe(struct snapshot *job, struct err *ret);
 /* As proc_file_describe(), for a descriptor or a shared mapping. */
 bool shared_files_describe(struct holding *h, struct proc_file *ret);
+/* True for a mapped file that no other job will open by its name. */
+bool shared_files_is_private(const char *name);
 /* False for the system's files, which users' programs do not write. Never blocks. */
 bool shared_files_may_change(const char *name);
 /* Makes an ioctl of common/mfs/ioctl.h. Returns 0, or -ENOTTY if it gets no answer. */

@@ -4,38 +4,30 @@
 
 #include <fcntl.h>
 #include <string.h>
-#include <sys/msg.h>
-#include <sys/sem.h>
 #include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 #include <linux/kcmp.h>
 
 #include "ckpt/files/shared_files.h"
 #include "ckpt/movable/descriptors.h"
 #include "ckpt/process/family_helpers.h"
-#include "ckpt/process/own_shm.h"
-#include "common/clock.h"
+#include "ckpt/process/home_ipc.h"
 #include "common/number.h"
-#include "common/word_list.h"
 
 #define SUSPECTS_MAX 256
-#define IPC_QUIET_SECONDS 10
 
 /* ------------------------------------------------------------------ memory */
 
 /* A relative may map a named file at any time, so that counts even if none has yet. */
 static void check_mappings(struct look *l)
 {
-	static const char *const unshared[] = {"/memfd:", "/dev/zero", OWN_SHM_IN_FAMILY,
-					       "/tmp/hsperfdata_", NULL};
 	struct err e;
 
 	for (struct holding *h = NULL; snapshot_next(l->snapshot, HOLDS_MAPPING, &h);) {
 		const enum sharing sharing = descriptors_sharing(h);
 
 		if (sharing != SHARES_NOTHING && sharing != SHARES_READ_FILE &&
-		    !word_list_has_prefix_of(unshared, look_name(h))) {
+		    !shared_files_is_private(look_name(h))) {
 			look_report(l, RESOURCE_HOME_FILE, h, NULL);
 			return;
 		}
@@ -49,57 +41,12 @@ static void check_mappings(struct look *l)
 
 /* ------------------------------------------------------------------ System V IPC */
 
-static bool may_use(const struct ipc_perm *p, uid_t uid)
-{
-	return !uid || p->uid == uid || p->cuid == uid || p->mode & (S_IWGRP | S_IWOTH);
-}
-
-/* The kernel shows only who has a list for SEM_UNDO, as all processes with threads have. */
-static bool may_have_undo(struct look *l)
+/* The end of the old copy would undo its operations, and so free a semaphore that it holds. */
+static void check_undo(struct look *l)
 {
 	for (struct job_process *p = NULL; snapshot_next_process(l->snapshot, &p);)
-		if (syscall(SYS_kcmp, l->job->init, process_pid(p), KCMP_SYSVSEM, 0, 0) != 0)
-			return true;
-	return false;
-}
-
-static time_t find_arrival(const struct look *l)
-{
-	struct proc_stat st;
-
-	if (proc_stat(l->job->init, &st) < 0)
-		return 0;
-	return time(NULL) - 1 - clock_read_nsec(CLOCK_BOOTTIME) / 1000000000 +
-	       (time_t)st.start / sysconf(_SC_CLK_TCK);
-}
-
-/* The end of the old copy would undo its operations, and so free a semaphore that it holds. */
-static bool uses_semaphores(struct look *l)
-{
-	struct seminfo info;
-	const time_t since = may_have_undo(l) ? find_arrival(l) : time(NULL) - IPC_QUIET_SECONDS;
-
-	for (int i = semctl(0, 0, SEM_INFO, &info); i >= 0; i--) {
-		struct semid_ds set = {0};
-
-		if (semctl(i, 0, SEM_STAT_ANY, &set) >= 0 && may_use(&set.sem_perm, l->job->uid) &&
-		    set.sem_otime >= since)
-			return true;
-	}
-	return false;
-}
-
-/* The next message would only pull the child again. */
-static bool uses_queues(const struct look *l)
-{
-	const time_t since = time(NULL) - IPC_QUIET_SECONDS;
-	struct msqid_ds q = {0};
-
-	for (int i = msgctl(0, MSG_INFO, &q); i >= 0; i--)
-		if (msgctl(i, MSG_STAT_ANY, &q) >= 0 && may_use(&q.msg_perm, l->job->uid) &&
-		    (q.msg_stime >= since || q.msg_rtime >= since))
-			return true;
-	return false;
+		if (home_ipc_may_undo(process_pid(p), l->job->init, l->job->uid))
+			look_report_process(l, RESOURCE_HOME_SEMAPHORE, process_pid(p), NULL);
 }
 
 /* ------------------------------------------------------------------ descriptors */
@@ -200,16 +147,22 @@ static bool has_deputy(struct look *l)
 
 void home_ties_check(struct look *l)
 {
+	size_t count;
+
 	if (!l->job->is_automatic_child || !l->job->is_at_home)
 		return;
 	if (look_wants(l, RESOURCE_HOSTED_DEPUTY) && has_deputy(l))
 		look_report(l, RESOURCE_HOSTED_DEPUTY, NULL, NULL);
+	if (look_wants(l, RESOURCE_HOME_SEMAPHORE))
+		check_undo(l);
 	if (!look_wants(l, RESOURCE_HOME_FILE))
 		return;
-	if (uses_semaphores(l) || uses_queues(l))
+	/* Its next call would only pull the child again. */
+	if (home_ipc_is_busy(l->job->uid))
 		look_report(l, RESOURCE_HOME_OBJECT, NULL, "System V IPC");
-	if (!l->result->count)
-		check_mappings(l);
-	if (!l->result->count)
+	count = l->result->count;
+	check_mappings(l);
+	if (l->result->count == count)
 		check_descriptors(l);
+	l->result->shares_with_family = l->result->count > count;
 }

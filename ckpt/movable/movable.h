@@ -46,9 +46,10 @@ struct movable {
 	/* A search for DISCOURAGES also learns these, even if they are no reason here. */
 	struct listening listening;
 	struct err pipe; /* the name of one at which the job expects others at home, or empty */
-	bool has_updated_file; /* whose numbers would change */
-	bool watches_names;    /* it waits for new files with inotify */
-	bool has_job_control;  /* a process would lose it, on a terminal that the job has made */
+	bool has_updated_file;   /* whose numbers would change */
+	bool watches_names;      /* it waits for new files with inotify */
+	bool has_job_control;    /* a process would lose it, on a terminal that the job has made */
+	bool shares_with_family; /* see home_ties.h */
 
 	/* A search for DELAYS learns these. */
 	bool is_walking;   /* through a directory tree */

@@ -52,6 +52,8 @@ static const struct {
 		"{process} may share {file} with its family, so balancing leaves the job at home."},
 	[RESOURCE_HOME_OBJECT] = {FOR(DISCOURAGES, 0, 0, 0),
 		"It may share {detail} with its family, so balancing leaves it at home."},
+	[RESOURCE_HOME_SEMAPHORE] = {FOR(REFUSES | FAMILY_DELAYS, 0, 0, 0),
+		"{process} may hold a System V semaphore with SEM_UNDO; a move would free it."},
 	[RESOURCE_HOSTED_DEPUTY] = {FOR(REFUSES | FAMILY_DELAYS, 0, 0, 0),
 		"Some of its processes have left it, and their deputies must stay at home."},
 	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},

@@ -100,9 +100,13 @@ bool balancer_is_urgent(struct copy *c)
 bool balancer_keeps_listener(struct copy *c, uint32_t to)
 {
 	const struct asked_move *a = balancer_find_asked(c->d->balancer, c->key);
+	const struct job *own = jobs_find(c->d, c->key.job);
 
-	if (!a || a->to != to || a->reason == BALANCE_DRAIN || a->reason == BALANCE_MEMORY)
+	if (!a || a->to != to || a->reason == BALANCE_MEMORY)
 		return false;
+	/* The drain of a child's home has to wait for the root anyway. */
+	if (a->reason == BALANCE_DRAIN)
+		return own && own->spec->automatic;
 	return a->reason != BALANCE_OWNER || !admin_must_expel(c->d);
 }
 

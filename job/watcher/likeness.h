@@ -12,7 +12,7 @@
 bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid);
 /*
  * False if process @pid of the job of @init has changed its identity, root directory, namespaces,
- * seccomp filters or CPUs, or has limits in which a deputy might not start.
+ * seccomp filters or CPUs, may have used SEM_UNDO, or has limits in which a deputy might not start.
  */
 bool likeness_is_ordinary(pid_t pid, pid_t init, uid_t uid);
 /*

@@ -20,7 +20,6 @@
 #include "common/mfs/job_marks.h"
 #include "common/number.h"
 #include "common/system/proc.h"
-#include "common/word_list.h"
 #include "job/container/job_spec.h"
 
 #define NAME_SHOWN (PULL_TEXT_MAX - 48)
@@ -34,13 +33,10 @@ typedef bool writer_fn(const struct proc_file *file);
 /* Puts the file's name into @ret, which must be zeroed. */
 static bool is_harmless(const struct proc_file *file, char ret[NAME_SHOWN])
 {
-	/* Only monitors read the last one, which every Java program makes. */
-	static const char *const unshared[] = {"/memfd:", "/dev/zero", OWN_SHM_IN_FAMILY,
-					       "/tmp/hsperfdata_", NULL};
 	struct stat link;
 
 	return readlink(file->link, ret, NAME_SHOWN - 1) < 0 || lstat(file->link, &link) < 0 ||
-	       word_list_has_prefix_of(unshared, ret) ||
+	       shared_files_is_private(ret) ||
 	       (!(link.st_mode & S_IWUSR) && !shared_files_may_change(ret));
 }
 
