@@ -222,7 +222,7 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   child has not ended and delivered its output after three seconds. The child may then live a moment
   longer, its descendants die with it, and its output that is still on the way is dropped.
   *mosix-run* says so, unless the parent job ends first.
-- A SIGSTOP just after a SIGKILL stops the deputy, so *wait*(2) needs a SIGCONT or another SIGKILL.
+- A SIGSTOP just after a SIGKILL may stop the deputy. *wait*(2) then needs a SIGCONT or another SIGKILL.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
 - _/proc_ shows a child only its own processes, and shows the parent job a deputy. For Python,
   _/proc/PID/environ_ may have a further LD_PRELOAD.

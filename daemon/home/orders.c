@@ -3,12 +3,17 @@
 #include "daemon/home/orders.h"
 
 #include <signal.h>
+#include <sys/pidfd.h>
 
+#include "ckpt/process/family_helpers.h"
+#include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/need.h"
+#include "job/watcher/deputy_call.h"
 
 static void send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {
@@ -67,14 +72,29 @@ void job_send_signals(struct job *j)
 		send_pending_signal(j, i);
 }
 
+/* A deputy that stops just as it is killed discards the SIGCONT that comes with the kill. */
+static bool wake_if_killed(const struct job *j)
+{
+	siginfo_t info = {.si_signo = SIGCONT, .si_code = SI_QUEUE};
+	_cleanup_free_ char *status = NULL;
+
+	info.si_int = DEPUTY_STAY_AWAKE;
+	return j->spec->automatic && family_helper_is_deputy(j->deputy.pid) &&
+	       proc_read(j->deputy.pid, "status", &status) == 0 &&
+	       number_after(status, "\nShdPnd:", 16) >> (DEPUTY_KILL_SIGNAL - 1) & 1 &&
+	       pidfd_send_signal(j->deputy.pidfd, SIGCONT, &info, 0) == 0;
+}
+
 void job_forward_deputy_stop(struct job *j)
 {
 	Mosix__GuestSignal m;
 	struct proc_stat st;
 
-	if (!job_is_under_way(j) || job_is_frozen(j, LIFE_STOPPED) || j->deputy.pidfd < 0)
+	if (!job_is_under_way(j) || j->deputy.pidfd < 0)
 		return;
 	if (proc_stat(j->deputy.pid, &st) < 0 || st.start != j->deputy.start || st.state != 'T')
+		return;
+	if (wake_if_killed(j) || job_is_frozen(j, LIFE_STOPPED))
 		return;
 	fill_signal(&m, j, SIGSTOP);
 	m.has_group = m.group = true;

@@ -5,7 +5,7 @@
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh
 . "${0%/*}/family.sh"
-lab_need 2
+lab_need 2 --cpu 50
 
 # as_plain WANTED: runs the Python program on standard input plainly, and as a family. The program "far" starts on n2
 # there, and runs its argument as Python.
@@ -47,6 +47,16 @@ killed_while_stopping() {
 }
 try "... and ends one that is just stopping" killed_while_stopping
 
+# A family sends by hand what the tether sends for SIGKILL, but without the SIGCONT.
+killed_without_waking() {
+	as_plain -9 <<-'PY'
+		p = subprocess.Popen(["far", "signal.raise_signal(19)"]); os.waitpid(p.pid, os.WUNTRACED)
+		ctypes.CDLL(None).sigqueue(p.pid, 63 if "SPREADS" in os.environ else 9, 0x6d6b6c70)
+		print(p.wait(20))
+	PY
+}
+try "... even if its deputy has missed the SIGCONT" killed_without_waking
+
 # The worker gives the lock back, and ends while its parent has it.
 keeps_lock() {
 	as_plain 0 <<-'PY'
@@ -57,10 +67,11 @@ keeps_lock() {
 		if not os.fork():
 		    add(-1); work(time.monotonic() + 8); add(1); add(0); os._exit(0)
 		add(0)
-		if not os.fork():
+		if not (free := os.fork()):
 		    work(float("inf")); os._exit(0)  # it has no lock, so it leaves
 		work(time.monotonic() + 8)
-		add(-1); os.wait(); os.wait()
+		while not os.waitpid(free, os.WNOHANG)[0]: sum(range(5000000))
+		add(-1); os.wait()
 		print(c.semctl(s, 0, 12)); c.semctl(s, 0, 0)
 	PY
 }
