@@ -10,8 +10,8 @@
 
 #include "ckpt/files/shared_files.h"
 #include "ckpt/movable/descriptors.h"
+#include "ckpt/movable/home_ipc.h"
 #include "ckpt/process/family_helpers.h"
-#include "ckpt/process/home_ipc.h"
 #include "common/number.h"
 
 #define SUSPECTS_MAX 256
@@ -45,7 +45,8 @@ static void check_mappings(struct look *l)
 static void check_undo(struct look *l)
 {
 	for (struct job_process *p = NULL; snapshot_next_process(l->snapshot, &p);)
-		if (home_ipc_may_undo(process_pid(p), l->job->init, l->job->uid))
+		if (process_pid(p) != l->job->init &&
+		    home_ipc_may_undo(process_pid(p), l->job->uid))
 			look_report_process(l, RESOURCE_HOME_SEMAPHORE, process_pid(p), NULL);
 }
 

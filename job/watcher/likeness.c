@@ -7,7 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "ckpt/process/home_ipc.h"
+#include "ckpt/movable/home_ipc.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -92,7 +92,7 @@ static const char *find_oddity(pid_t pid, pid_t init, uid_t uid)
 
 	if (!likeness_has_same_rights(pid, init, uid))
 		return "has its own user, root directory or namespaces; start it without a sandbox";
-	if (home_ipc_may_undo(pid, init, uid))
+	if (home_ipc_may_undo(pid, uid))
 		return "may hold a System V semaphore with SEM_UNDO; use flock() instead";
 	status = find_odd_status(pid, init);
 	return status ? status : find_tight_limit(pid);

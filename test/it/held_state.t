@@ -64,9 +64,10 @@ keeps_lock() {
 		def add(n): c.semop(s, struct.pack("3h", 0, n, 0x1000), 1)
 		def work(end):
 		    while "SPREADS" in os.environ and not is_away() and time.monotonic() < end: sum(range(5000000))
+		r, w = os.pipe()
 		if not os.fork():
-		    add(-1); work(time.monotonic() + 8); add(1); add(0); os._exit(0)
-		add(0)
+		    add(-1); os.write(w, b"x"); work(time.monotonic() + 8); add(1); add(0); os._exit(0)
+		os.read(r, 1)
 		if not (free := os.fork()):
 		    work(float("inf")); os._exit(0)  # it has no lock, so it leaves
 		work(time.monotonic() + 8)
@@ -101,7 +102,11 @@ refuses_move() {
 }
 try "... and mosixctl migrate does not take it from home" refuses_move
 
-warns_of_move() { assert_match "$(moved_with 'm = mmap.mmap(os.open("file", os.O_RDWR), 0)' '')" 'may share .* with its family'; }
+# A semaphore without SEM_UNDO is no obstacle.
+warns_of_move() {
+	assert_match "$(moved_with 's = c.semget(0, 1, 0o600); c.semop(s, struct.pack("3h", 0, 1, 0), 1)
+m = mmap.mmap(os.open("file", os.O_RDWR), 0)' 'c.semctl(s, 0, 0)')" 'may share a mapping'
+}
 try "mosixctl migrate warns if the child may share something else" warns_of_move
 
 drain_says() { { lab sh n1 mosixctl drain 2>&1 || true; } | grep "$1"; }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Guesses whether a family's processes use System V IPC. The caller is in their ipc namespace. */
-#ifndef MOSIX_CKPT_PROCESS_HOME_IPC_H
-#define MOSIX_CKPT_PROCESS_HOME_IPC_H
+#ifndef MOSIX_CKPT_MOVABLE_HOME_IPC_H
+#define MOSIX_CKPT_MOVABLE_HOME_IPC_H
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -9,9 +9,9 @@
 /* True if anybody has just used a semaphore or queue that @uid may change. */
 bool home_ipc_is_busy(uid_t uid);
 /*
- * False if the end of process @pid, of the job of @init, would certainly change no semaphore. A
- * process cannot take along what SEM_UNDO has noted for it.
+ * False if the end of process @pid would certainly change no semaphore. A process cannot take along
+ * what SEM_UNDO has noted for it. The answer is sharper if the caller has never had threads.
  */
-bool home_ipc_may_undo(pid_t pid, pid_t init, uid_t uid);
+bool home_ipc_may_undo(pid_t pid, uid_t uid);
 
 #endif

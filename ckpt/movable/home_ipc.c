@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Looks at the times of the latest operations; see home_ipc.h. */
-#include "ckpt/process/home_ipc.h"
+#include "ckpt/movable/home_ipc.h"
 
 #include <sys/msg.h>
 #include <sys/sem.h>
@@ -52,13 +52,13 @@ bool home_ipc_is_busy(uid_t uid)
 	return has_used_semaphore(uid, since) || has_used_queue(uid, since);
 }
 
-bool home_ipc_may_undo(pid_t pid, pid_t init, uid_t uid)
+bool home_ipc_may_undo(pid_t pid, uid_t uid)
 {
 	struct proc_stat st;
 	time_t boot;
 
 	/* The kernel shows only who has a list for SEM_UNDO, as all processes with threads have. */
-	if (syscall(SYS_kcmp, init, pid, KCMP_SYSVSEM, 0, 0) == 0 || proc_stat(pid, &st) < 0)
+	if (syscall(SYS_kcmp, getpid(), pid, KCMP_SYSVSEM, 0, 0) == 0 || proc_stat(pid, &st) < 0)
 		return false;
 	boot = time(NULL) - 1 - clock_read_nsec(CLOCK_BOOTTIME) / 1000000000;
 	return has_used_semaphore(uid, boot + (time_t)st.start / sysconf(_SC_CLK_TCK));
