@@ -15,7 +15,7 @@ folder=/home/alice/cpython
 
 # run_module MODULE [PREFIX...]: prints the verdict of each case, and keeps the output in $test_tmp/log
 run_module() {
-	lab sh -u alice n1 sh -c "rm -rf $folder && mkdir $folder && : >$folder/places"
+	lab sh n1 rm -f $folder/cases.xml
 	lab sh -u alice n1 timeout -k 5 "${LIMIT:-3000}" "${@:2}" \
 		python3 -m test -v --junit-xml $folder/cases.xml ${MATCH:+--match "$MATCH"} "$1" >"$test_tmp/log" 2>&1 ||
 		echo "status $?"
@@ -26,13 +26,23 @@ run_module() {
 	PY
 }
 
+# The shared memory of one class would keep the forks of all later ones at home.
+run_classes() { # MODULE [PREFIX...]
+	local class
+	[[ $1 == *_fork.test_processes && -z ${MATCH:-} ]] || { run_module "$@"; return; }
+	for class in $(lab sh -u alice n1 python3 -m test --list-cases "$1" | cut -d. -f4 | uniq); do
+		MATCH=$class run_module "$@"
+	done
+}
+
 compare() { # MODULE
 	local places
-	run_module "$1" >"$test_tmp/plain"
+	lab sh -u alice n1 sh -c "mkdir -p $folder && : >$folder/places"
+	run_classes "$1" >"$test_tmp/plain"
 	[ -z "${MATCH:-}" ] || requires "no case matches" grep -q '^test' "$test_tmp/plain"
 	grep -q '^test' "$test_tmp/plain" || check_failed "the plain run has no cases: $(tail "$test_tmp/log")"
 	lab sh n1 rm -rf /run/mosix/history
-	run_module "$1" env PYTHONPATH=/srv/cpython PLACES=$folder/places "FORCE_MS=${FORCE_MS:-1000}" \
+	run_classes "$1" env PYTHONPATH=/srv/cpython PLACES=$folder/places "FORCE_MS=${FORCE_MS:-1000}" \
 		mosix-run --spread --send '*' --on 2-3 >"$test_tmp/spread"
 	places=$(lab sh n1 sort $folder/places | uniq -c | xargs)
 	echo "# $(grep -c ' ok$' "$test_tmp/spread") cases pass; processes: ${places:-none}"

@@ -1,7 +1,7 @@
 """Makes each new process of multiprocessing compute until it has left home, and notes in $PLACES where it then is."""
 import os
+import sys
 import time
-from multiprocessing.heap import Heap
 from multiprocessing.process import BaseProcess
 
 bootstrap = BaseProcess._bootstrap
@@ -22,5 +22,7 @@ def leave_first(*args, **options):
 
 
 BaseProcess._bootstrap = leave_first
-# Otherwise the shared memory of one test would keep the forks of all later ones at home.
-Heap._DISCARD_FREE_SPACE_LEVEL = 0
+# This check makes a named lock, which would bring each spawned worker home before its test begins.
+if "--multiprocessing-fork" in sys.orig_argv:
+    from test import support
+    support.skip_if_broken_multiprocessing_synchronize = lambda: None
