@@ -142,8 +142,9 @@ pass through such a socket. If its node dies, its peers see the connections clos
 
 A worker often inherits descriptors that it never uses, such as its parent's results file or the sockets
 of a Jupyter kernel. Its deputy keeps those, with their locks, until the child closes them. If the child
-does use one, it comes home first. It also does so before it connects to another machine. If it cannot
-come home for a descriptor, *mosix-run* says why, and the call waits.
+does use one, it comes home first. It also does so before it connects to another machine, or waits for
+an exclusive *flock*(2). If it cannot come home, *mosix-run* says why. The deputy then reads, writes and seeks
+for it; other calls on that descriptor, such as *dup*(2) and *poll*(2), wait until it can.
 
 # WHAT MOSIX TELLS YOU
 

@@ -45,7 +45,7 @@ int held_call_open_memory(const struct held_call *call, ino_t namespace)
 
 	if (process < 0 || fstatat(process, "ns/pid", &ns, 0) < 0 || ns.st_ino != namespace)
 		return -1;
-	return openat(process, "mem", O_WRONLY | O_CLOEXEC);
+	return openat(process, "mem", O_RDWR | O_CLOEXEC);
 }
 
 struct held_fd_name held_call_fd_name(const struct held_call *call, uint64_t fd)

@@ -18,7 +18,7 @@ bool held_call_of(pid_t tid, struct held_call *ret);
 /* Copies the caller's memory, as far as it is readable. Returns true if all was. May block. */
 bool held_call_read(const struct held_call *call, uint64_t address, void *ret, size_t len);
 /*
- * Opens the caller's memory for writing, or returns -1. The caller may have died, so only its PID
+ * Opens the caller's memory, or returns -1. The caller may have died, so only its PID
  * @namespace says whose memory that is.
  */
 int held_call_open_memory(const struct held_call *call, ino_t namespace);

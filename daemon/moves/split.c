@@ -77,6 +77,8 @@ static void note_failure(const struct job *j, const char *problem)
 	size_t len = strlen(problem);
 	struct err e;
 
+	if (j->deputy.pidfd < 0 || process_has_ended(&j->deputy))
+		return;
 	len -= len && problem[len - 1] == '.';
 	err_set(&e, 0, "has failed to move: %.*s", (int)len, problem);
 	note.program = j->spec->name;

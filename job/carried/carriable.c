@@ -45,7 +45,7 @@ static struct snapshot *list_others(const struct search *s)
 		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
 
 		if (pid > 0 && pid != s->deputy && pid != getpid() &&
-		    fstatat(dirfd(proc), entry->d_name, &st, 0) == 0 && st.st_uid == s->spec->uid &&
+		    stat(proc_path(pid, ".").s, &st) == 0 && st.st_uid == s->spec->uid &&
 		    !snapshot_has_process(s->job, pid) &&
 		    ARRAY_APPEND(pids, capacity, count, pid) < 0)
 			return NULL;
@@ -205,14 +205,18 @@ static const struct carried_file *find_file(const struct carriable *c, const str
 	return NULL;
 }
 
-static enum carried_mode planned_mode(const Mosix__JobSpec *spec, const struct holding *h,
-				      uint64_t inode)
+/* A worker may connect anew for each task, so another socket of its own will do too. */
+static enum carried_mode planned_mode(struct search *s, struct holding *h, uint64_t inode)
 {
+	const Mosix__JobSpec *spec = s->spec;
 	for (size_t i = 0; h->pid == spec->split->pid && i < spec->n_descriptors; i++) {
 		const Mosix__Descriptor *d = spec->descriptors[i];
 
-		if (d->number == (uint32_t)h->number && d->source == d->number &&
-		    d->carried_inode == inode)
+		if (d->number != (uint32_t)h->number || d->source != d->number)
+			continue;
+		if (d->carried_inode == inode ||
+		    (d->carried_mode == CARRIED_OWN && holding_is(h, "socket:[") &&
+		     judge_socket(s, h, inode) == CARRIED_OWN))
 			return (enum carried_mode)d->carried_mode;
 	}
 	return STAYS_IN_JOB;
@@ -230,7 +234,7 @@ static void judge(struct search *s, struct holding *h)
 	    find_file(c, &st, h->pid, h->number))
 		return;
 	if (s->scope == CARRIABLE_AS_PLANNED)
-		mode = planned_mode(s->spec, h, st.stx_ino);
+		mode = planned_mode(s, h, st.stx_ino);
 	else if (is_socket)
 		mode = judge_socket(s, h, st.stx_ino);
 	else if (!is_blank)

@@ -282,7 +282,7 @@ void stand_in_reset(struct stand_in *s, const char *cgroup)
 	const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
 
 	if (s->facts.family != AF_UNIX) {
-		(void)connect(s->fd, &nobody, sizeof(nobody));
+		(void)!connect(s->fd, &nobody, sizeof(nobody));
 		return;
 	}
 	(void)child_call("mosix-reset", write_at_job_end, &(struct wanted_end){cgroup, s->inode},
@@ -367,7 +367,7 @@ int stand_in_make_blank(void)
 	if (first < 0 || fcntl(first, F_ADD_SEALS, F_SEAL_WRITE | F_SEAL_GROW | F_SEAL_SEAL) < 0)
 		return -errno;
 	fd = fd_reopen(first, O_WRONLY);
-	first = fd_close(first);
+	close(steal_fd(&first));
 	if (fd >= 0 && (fcntl(fd, F_SETLEASE, F_WRLCK) < 0 || fcntl(fd, F_SETOWN, 0) < 0))
 		return -errno;
 	return steal_fd(&fd);

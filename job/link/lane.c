@@ -145,6 +145,13 @@ void lane_tell(struct lane *l, enum lane_kind kind, uint32_t id, int32_t value)
 	lane_send(l, (struct lane_record){.kind = kind, .id = id, .value = value});
 }
 
+void lane_send_payload(struct lane *l, const void *data, size_t len)
+{
+	for (size_t at = 0; at < len; at += LANE_DATA_MAX)
+		lane_send(l, (struct lane_record){LANE_PAYLOAD, 0, 0, (const char *)data + at,
+						  MIN(len - at, LANE_DATA_MAX)});
+}
+
 bool lane_next(struct lane *l, struct lane_record *ret)
 {
 	struct unpacker u = {0};

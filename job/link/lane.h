@@ -38,6 +38,8 @@ enum lane_kind {
 	LANE_TAKEN, /* the job has read, or the deputy has written, @value more bytes */
 	LANE_END,   /* @value has flags of enum lane_end */
 
+	LANE_PAYLOAD, /* a piece of the data of the next LANE_FORWARD, or of its result */
+
 	/* From the guest. */
 	LANE_RESUME, /* close all that has not been adopted */
 	LANE_CLOSE,  /* after all data; with a reset if @value is set */
@@ -47,6 +49,8 @@ enum lane_kind {
 	LANE_ACCEPT,  /* at the listener with the id @value */
 	LANE_ADOPT,   /* @id now names the deputy's descriptor @value; the body is its mode, a u8 */
 	LANE_LISTEN,  /* with the backlog @value */
+	LANE_FORWARD, /* a struct lane_forward; the result is 0, or -EAGAIN if the call would wait
+		       */
 	LANE_HATCH,   /* gives a socket through which a guest at home can pass descriptors */
 	LANE_GIFT,    /* take the next one from there */
 	LANE_SYNC,    /* close that socket; the result shows that all earlier records have acted */
@@ -78,6 +82,14 @@ struct lane_call {
 	char directory[PATH_MAX]; /* for a relative path, or empty */
 };
 
+#define LANE_PAYLOAD_MAX (16u << 20)
+
+/* A call on a kept descriptor. The payload of its result is an i64, and then what it has read. */
+struct lane_forward {
+	uint64_t number;
+	uint64_t args[3]; /* after the descriptor */
+};
+
 struct lane_record {
 	enum lane_kind kind;
 	uint32_t id;
@@ -103,6 +115,7 @@ bool lane_next_to_send(struct lane *l, struct link_frame *ret);
 void lane_send(struct lane *l, struct lane_record record);
 /* Sends a record without a body. */
 void lane_tell(struct lane *l, enum lane_kind kind, uint32_t id, int32_t value);
+void lane_send_payload(struct lane *l, const void *data, size_t len);
 /* Peeks at the next record, whose kind the caller must check. It lasts until lane_done(). */
 bool lane_next(struct lane *l, struct lane_record *ret);
 void lane_done(struct lane *l, const struct lane_record *record);

@@ -81,6 +81,24 @@ if campaign; then
 	try "and to read a duplicate of that" used 'b.dup().recv(1)' "b'x'" 'ab!def'
 fi
 
+stuck() {
+	assert_match "$(script <<-'SH'
+		play <<-'PY'
+		f = os.open("out", os.O_RDWR | os.O_CREAT); os.write(f, b"abc"); a, b = socket.socketpair(); big = os.urandom(300000)
+		def work():
+		    obstacle = open("/proc/thread-self/stat")
+		    os.writev(f, [b"d", b"ef"]); os.write(f, big); os.fsync(f); b.send(b"?")
+		    print(os.fstat(f).st_size, os.pread(f, 400000, 6) == big, os.lseek(f, 1, 0), os.read(f, 2), b.recv(9), where())
+		worker(work); a.send(a.recv(1) + b"!"); os.wait(); print(os.read(f, 3))
+		PY
+	SH
+	)" "cannot move.*300006 True 1 b'bc' b'\?!' away.b'def'$"
+}
+try "if it cannot come, its deputy makes the calls" stuck
+
+guarded() { gives 'away home' <<<"spread bash -c 'exec 5>log; far \"where; flock lock where\"; :' | xargs"; }
+try "it comes home before it waits for a lock that may guard such a file" guarded
+
 at_exec() {
 	gives $'away\naway\nhome\none two three' <<-'SH'
 		spread bash -c 'exec 5>log; echo one >&5; far where; far "where; echo two >&5; where"; echo three >&5'
@@ -156,7 +174,7 @@ turns() { # TAKE GIVE
 	SH
 }
 try "and long ones too, under a semaphore" turns 'lock.acquire()' 'lock.release()'
-try "or a locked file" turns 'fcntl.flock(f := open("lock", "a"), fcntl.LOCK_EX)' 'f.close()'
+try "or a locked file" turns 'fcntl.lockf(f := open("lock", "a"), fcntl.LOCK_EX)' 'f.close()'
 
 unread() { # LAST-DEED
 	gives $'True\nTrue' <<-SH
@@ -364,6 +382,34 @@ unsaved() {
 	)" 'a connection cannot be saved.*answer$'
 }
 try "an ordinary job with a connection is not saved" unsaved
+
+# client CODE: a server at home runs the Python on standard input, beside an ordinary job on n2 that has connected to it
+client() {
+	script <<-SH
+		python3 -u - <<-'PY'
+		from work import *
+		server = socket.create_server(("127.0.0.1", 7203), backlog=0)
+		code = """from work import *; dial = lambda: socket.create_connection(("127.0.0.1", 7203)); s = dial(); $1"""
+		job = subprocess.Popen(["mosix-run", "-n", "n2", "python3", "-c", code], process_group=0); s = server.accept()[0]
+		$(cat)
+		job.wait()
+		PY
+	SH
+}
+prints() { assert_eq "$("${@:2}")" "$1"; }
+try "a job that has connected to its home can be called back" prints home \
+	client 'l = socket.create_server(("127.0.0.1", 7204)); s.send(b"."); l.accept(); print(where())' \
+	<<<'s.recv(1); socket.create_connection(("127.0.0.1", 7204))'
+try "a stopped job moves with its connection" prints "b'.' home" client 's.send(b"."); print(s.recv(1), where())' <<-'PY'
+	s.recv(1); job.send_signal(20); os.waitpid(job.pid, os.WUNTRACED)
+	subprocess.check_output(["mosixctl", "migrate", str(job.pid), "n1"]); s.send(b"."); job.send_signal(18)
+PY
+
+full_queue() {
+	assert_match "$(client 'pin = open("/proc/thread-self/stat"); a = dial(); s.send(b"."); dial(); print(where())' \
+		<<<'s.recv(1); time.sleep(1); server.accept()  # longer than the deputy waits')" 'away$'
+}
+try "one that cannot move waits at a server's full queue" full_queue
 
 many() {
 	gives $'away\nhome\n250' <<-'SH'

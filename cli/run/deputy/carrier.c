@@ -15,6 +15,7 @@
 #include <utlist.h>
 #include <linux/inet_diag.h>
 
+#include "cli/run/family/kept_call.h"
 #include "cli/run/family/real_socket.h"
 #include "cli/run/user/user_fd.h"
 #include "common/cleanup.h"
@@ -42,6 +43,7 @@ struct carrier {
 	uint64_t epoch;
 	struct held *list;
 	int epoll, hatch[2];
+	struct fifo payload;
 	int32_t blocked; /* enum lane_blocked, as the guest knows it */
 };
 
@@ -75,6 +77,7 @@ void carrier_free(struct carrier *c)
 		forget(c, c->list);
 	close_hatch(c);
 	fd_close(c->epoll);
+	fifo_clear(&c->payload);
 	free(c);
 }
 
@@ -179,7 +182,7 @@ static int connect_now(int fd, const struct socket_name *to)
 		return -errno;
 	if (fd_poll(fd, POLLOUT, HANDSHAKE_MS))
 		return connect(fd, &to->any, to->len) < 0 ? -errno : 0;
-	(void)connect(fd, &(struct sockaddr){.sa_family = AF_UNSPEC}, sizeof(struct sockaddr));
+	(void)!connect(fd, &(struct sockaddr){.sa_family = AF_UNSPEC}, sizeof(struct sockaddr));
 	return -EINPROGRESS;
 }
 
@@ -318,6 +321,7 @@ static void follow_epoch(struct carrier *c)
 		return;
 	c->epoch = lane_epoch(c->lane);
 	c->blocked = 0;
+	fifo_clear(&c->payload);
 	DL_FOREACH (c->list, h)
 		real_socket_disown(&h->socket);
 }
@@ -362,6 +366,8 @@ static int obey_for_one(struct carrier *c, struct held *h, const struct lane_rec
 {
 	if (!h)
 		return -EPROTO;
+	if (r->kind == LANE_FORWARD)
+		return kept_call_make(c->lane, h->socket.fd, r, &c->payload);
 	if (r->kind == LANE_LISTEN)
 		return start_listening(c, h, r->value);
 	if (r->kind == LANE_CLOSE) {
@@ -375,6 +381,8 @@ static int obey_for_one(struct carrier *c, struct held *h, const struct lane_rec
 
 static int obey(struct carrier *c, const struct lane_record *r)
 {
+	if (r->kind == LANE_PAYLOAD)
+		return fifo_put(&c->payload, r->data, r->len, LANE_PAYLOAD_MAX);
 	if (r->kind == LANE_ADOPT && r->len == 1)
 		return answer_adoption(c, r);
 	if (r->kind == LANE_CONNECT || r->kind == LANE_BIND)

@@ -50,6 +50,7 @@ struct carried {
 	size_t count;
 	uint32_t last_id;
 	struct request *requests; /* oldest first */
+	struct fifo payload;      /* of the next result */
 	ev_timer look;
 	int32_t blocked;         /* enum lane_blocked */
 	ev_tstamp blocked_since; /* 0 once the user knows */
@@ -259,7 +260,8 @@ void carried_flush(struct carried *c)
 	struct entry *e;
 
 	DL_FOREACH (c->entries, e)
-		e->is_due |= is_connection(e) && fd_poll(e->public.stand_in.fd, POLLIN, 0);
+		e->is_due |= is_connection(e) && (socket_flow_needs_looks(&e->public.flow) ||
+						  fd_poll(e->public.stand_in.fd, POLLIN, 0));
 	serve_entries(c, FLOW_AS_USUAL);
 }
 
@@ -274,6 +276,19 @@ void carried_ask(struct carried *c, struct lane_record request, carried_result_f
 	*r = (struct request){.id = request.id, .done = done, .arg = arg};
 	DL_APPEND(c->requests, r);
 	lane_send(c->lane, request);
+}
+
+void carried_send_payload(struct carried *c, const void *data, size_t len)
+{
+	lane_send_payload(c->lane, data, len);
+}
+
+struct fifo carried_take_payload(struct carried *c)
+{
+	const struct fifo payload = c->payload;
+
+	c->payload = (struct fifo){0};
+	return payload;
 }
 
 static void on_fence(void *arg, uint32_t id, int32_t value, const struct socket_facts *unused)
@@ -303,6 +318,11 @@ bool carried_has_passed(const struct carried *c, uint64_t fence)
 	return c->has_failed || c->fences.passed >= fence;
 }
 
+bool carried_is_fenced(const struct carried *c)
+{
+	return c->fences.lane_mark == lane_mark(c->lane) && c->fences.passed == c->fences.asked;
+}
+
 static int take_result(struct carried *c, const struct lane_record *record)
 {
 	_cleanup_free_ struct request *r = c->requests;
@@ -325,6 +345,8 @@ static int take_record(struct carried *c, const struct lane_record *r)
 
 	if (r->kind == LANE_RESULT)
 		return take_result(c, r);
+	if (r->kind == LANE_PAYLOAD && r->len)
+		return fifo_put(&c->payload, r->data, r->len, LANE_PAYLOAD_MAX + sizeof(int64_t));
 	if (r->kind == LANE_BLOCKED) {
 		c->blocked = r->value;
 		c->blocked_since = ev_now(event_loop);
@@ -358,7 +380,7 @@ static void weigh_talk(struct carried *c)
 	if (period.ms < TALK_PERIOD_MS || cgroup_cpu_usec(c->copy->cgroup, &c->talk_cpu_usec) < 0)
 		return;
 	if (talk_is_too_much(&c->talk_score, &period, (c->talk_cpu_usec - before) / 1000) &&
-	    !c->copy->spec->user_placed)
+	    !c->copy->spec->lock)
 		carried_want_home(c, CHATTY);
 	c->talk = (struct socket_talk){0};
 	c->vain_calls = 0;

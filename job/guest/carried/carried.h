@@ -63,6 +63,9 @@ typedef void carried_result_fn(void *arg, uint32_t id, int32_t value,
 			       const struct socket_facts *facts);
 /* Sends a record that gets a LANE_RESULT. */
 void carried_ask(struct carried *c, struct lane_record request, carried_result_fn *done, void *arg);
+void carried_send_payload(struct carried *c, const void *data, size_t len);
+/* Call it for a result. The caller must clear what it returns. */
+struct fifo carried_take_payload(struct carried *c);
 
 /* Takes the deputy's records, and serves the stand-ins: with FLOW_AS_USUAL only those that need it.
  */
@@ -75,6 +78,8 @@ void carried_flush(struct carried *c);
  */
 uint64_t carried_fence(struct carried *c);
 bool carried_has_passed(const struct carried *c, uint64_t fence);
+/* True if a fence has passed, and was the last thing in the lane. */
+bool carried_is_fenced(const struct carried *c);
 /* Call it before the loop waits. */
 void carried_watch(struct carried *c);
 

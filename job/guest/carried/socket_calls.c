@@ -136,15 +136,18 @@ static uint64_t cpu_ticks(pid_t tid)
 						      : number_after(text, "", 10) / TICK_NSEC;
 }
 
-/* A signal or a time limit may have ended its accept(). */
-static bool has_caller_left(const struct accepts *a)
+/* A signal or a time limit may have ended its accept(). Returns false if we cannot tell yet. */
+static bool check_caller(struct accepts *a)
 {
-	struct held_call now;
+	struct held_call now = {0};
 
-	if (a->caller <= 0)
+	if (a->caller <= 0 || a->surplus <= 0)
+		return true;
+	if (!held_call_of(a->caller, &now) && cpu_ticks(a->caller) - a->caller_ticks <= 1)
 		return false;
-	return held_call_of(a->caller, &now) ? now.number != SYS_accept && now.number != SYS_accept4
-					     : cpu_ticks(a->caller) - a->caller_ticks > 1;
+	if (now.number != SYS_accept && now.number != SYS_accept4)
+		a->surplus = 0;
+	return true;
 }
 
 /* A call that must wait does so in the kernel, where signals reach it. */
@@ -193,10 +196,8 @@ static void serve_listener(struct socket_calls *s, struct carried_entry *l)
 	if (!a->has_knock || l->stand_in.facts.state != SOCKET_LISTENS || a->has_decoy ||
 	    stand_in_has_client(&l->stand_in))
 		return;
-	if (s->accepting == l->id)
+	if (s->accepting == l->id || !check_caller(a))
 		return;
-	if (a->surplus > 0 && has_caller_left(a))
-		a->surplus = 0;
 	if (a->surplus > 0 || a->is_awaited) {
 		ask_for_client(s, l);
 		return;
@@ -284,20 +285,22 @@ static int replace_socket(const struct errand *e, const struct socket_call *call
 		       : 0;
 }
 
-/* These errors are the deputy's own, or say that the call would wait. */
+/* These errors are the deputy's own. */
 static bool needs_home(int error)
 {
-	return error == -EXDEV || error == -EMFILE || error == -ENFILE || error == -EINPROGRESS;
+	return error == -EXDEV || error == -EMFILE || error == -ENFILE;
 }
 
 static int conclude(struct socket_calls *s, struct errand *e, const struct socket_call *call)
 {
+	if (e->result == -EINPROGRESS)
+		return SOCKET_CALL_FINDS_NO_ROOM;
 	if (e->result == -EAGAIN && !call->request->call.socket.is_nonblocking) {
 		if (ev_now(event_loop) < e->asked_at + PAUSE_SECONDS)
 			return SOCKET_CALL_WAITS;
 		return e->tries < FULL_TRIES && send_request(s, e, call->request)
 			       ? SOCKET_CALL_WAITS
-			       : SOCKET_CALL_NEEDS_HOME;
+			       : SOCKET_CALL_FINDS_NO_ROOM;
 	}
 	if (e->result < 0)
 		return needs_home(e->result) ? SOCKET_CALL_NEEDS_HOME : e->result;

@@ -24,7 +24,12 @@ struct socket_call {
 };
 
 /* Any other outcome is the result of the call: 0 or a negative errno. */
-enum { SOCKET_CALL_WAITS = 1, SOCKET_CALL_GOES_ON, SOCKET_CALL_NEEDS_HOME };
+enum {
+	SOCKET_CALL_WAITS = 1,
+	SOCKET_CALL_GOES_ON,
+	SOCKET_CALL_NEEDS_HOME,
+	SOCKET_CALL_FINDS_NO_ROOM, /* in the server's queue; it should wait at home, or try again */
+};
 
 struct socket_calls *socket_calls_new(struct carried *carried, struct lane *lane);
 /* Takes the call as far as it can go now. The job must be running. */

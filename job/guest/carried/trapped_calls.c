@@ -3,6 +3,7 @@
 #include "job/guest/carried/trapped_calls.h"
 
 #include <signal.h>
+#include <sys/file.h>
 #include <sys/syscall.h>
 
 #include "ckpt/process/tasks.h"
@@ -85,6 +86,11 @@ static bool has_kept(const struct carried *c)
 		if (e->mode == CARRIED_KEPT)
 			return true;
 	return false;
+}
+
+bool trapped_call_takes_turn(const struct carried *c, const struct held_call *call)
+{
+	return call->number == SYS_flock && (uint32_t)call->args[1] == LOCK_EX && has_kept(c);
 }
 
 static const struct carried_entry *find_socket(const struct carried *c,

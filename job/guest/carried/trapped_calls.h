@@ -13,6 +13,9 @@ bool trapped_call_is_deaf(const struct carried *c, const char *name);
 /* Notes a call that a trap has held although its number is another descriptor's by now. */
 void trapped_call_note_vain(struct carried *c, const struct held_call *call);
 
+/* True for a lock that may guard a kept descriptor. It could not come home while others wait. */
+bool trapped_call_takes_turn(const struct carried *c, const struct held_call *call);
+
 enum socket_use {
 	SOCKET_USE_NONE, /* it is no call that the filter holds only for stand-ins */
 	SOCKET_USE_HARMLESS,

@@ -83,13 +83,13 @@ static int arrive(struct travel *t, const struct item *i)
 					    .mode = i->mode,
 					    .awaits_peer = true,
 					    .has_own_flags = i->has_own_flags};
+	const uint8_t mode = (uint8_t)i->mode;
 
 	if (!job_copy_carries(t->copy) || !is_valid(i))
 		return -EPROTO;
 	if (job_copy_is_at_home(t->copy))
 		return deputy_fds_copy(i->home_fd);
-	carried_ask(t->carried,
-		    (struct lane_record){LANE_ADOPT, model.id, i->home_fd, &(uint8_t){i->mode}, 1},
+	carried_ask(t->carried, (struct lane_record){LANE_ADOPT, model.id, i->home_fd, &mode, 1},
 		    on_adopted, t->carried);
 	return carried_add(t->carried, &model, &i->facts, NULL);
 }
@@ -321,7 +321,7 @@ static int ask_deputy(struct travel *t, struct err *why)
 	}
 	if (!is_at_home && t->found.count != carried_count(t->carried))
 		return err_set(why, -EBUSY, BUSY);
-	if (job_copy_is_borrowed(t->copy) ||
+	if (job_copy_is_borrowed(t->copy) || (!is_at_home && carried_is_fenced(t->carried)) ||
 	    (!t->found.count && lane_has_reached(t->lane, lane_mark(t->lane)))) {
 		t->state = TRAVEL_SETTLED;
 	} else if (is_at_home && t->found.count) {

@@ -26,8 +26,8 @@
 
 static void add(struct awaited_input *a, pid_t tid, struct awaited entry)
 {
-	static const char *const inputs[] = {"pipe:", "/dev/pts/", "/dev/tty", STAND_IN_BLANK_LINK,
-					     NULL};
+	static const char *const inputs[] = {"pipe:", "/dev/pts/", "/dev/tty",
+					     (STAND_IN_BLANK_LINK), NULL};
 	char name[sizeof(MOVED_PTS) + sizeof(entry.name)] = "";
 
 	if (a->count >= AWAITED_MAX ||

@@ -249,6 +249,8 @@ static void judge_ip_bind(struct trial *t)
 			return;
 		}
 	}
+	if (t->copy->spec->user_placed && is_anywhere && t->question->has_dialled_home)
+		pull(t, "binds a socket, at which a program of its home may call back");
 	if (t->copy->spec->user_placed)
 		return;
 	/* The job may bind only to connect, and could not come home for that. */
@@ -316,7 +318,8 @@ static void judge_socket_call(struct trial *t)
 	} else if (t->address.any.sa_family == AF_UNIX && connects) {
 		t->verdict->is_datagram = sends;
 		judge_unix_connect(t);
-	} else if (t->address.any.sa_family == AF_UNIX && !t->copy->spec->user_placed) {
+	} else if (t->address.any.sa_family == AF_UNIX &&
+		   (!t->copy->spec->user_placed || t->question->has_dialled_home)) {
 		judge_unix_bind(t);
 	} else {
 		t->verdict->reaches_nobody = t->address.any.sa_family == AF_NETLINK;

@@ -29,8 +29,10 @@ struct verdict {
 		VERDICT_REFUSED, /* an mmap() that would fail at home too */
 		VERDICT_LOG,     /* it goes on when home has applied the job's log of changes */
 		VERDICT_SOCKET,  /* socket_calls.h makes it; if it cannot, this is a VERDICT_PULL */
+		VERDICT_KEPT,    /* kept_calls.h makes it */
 		VERDICT_FLUSH,   /* it is sorted when the deputy has what the job has sent before */
-	} kind;
+	} kind,
+		fallback;    /* the second replaces a pull that home declines */
 	bool is_datagram;    /* a sendto() with an IP or unix address */
 	bool reaches_nobody; /* a socket call for the kernel, or for no socket outside the job */
 	bool dials_out;      /* a connect() to another machine */
@@ -46,7 +48,7 @@ struct tether_question {
 	struct held_call call;
 	struct ucred peer;  /* for SO_PEERCRED */
 	bool may_need_home; /* for its carried descriptors */
-	bool has_dialled_out;
+	bool has_dialled_out, has_dialled_home;
 };
 
 struct judgement {

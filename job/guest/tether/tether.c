@@ -27,6 +27,7 @@
 #include "common/mfs/job_marks.h"
 #include "common/safe_text.h"
 #include "common/system/cgroup.h"
+#include "job/guest/carried/kept_calls.h"
 #include "job/guest/carried/socket_calls.h"
 #include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
@@ -61,6 +62,7 @@
 #define CHATTER_CALLS 500
 #define SHARED_PIPE "it waits for a pipe that other processes read too"
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
+#define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
 #define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
 struct call {
@@ -94,7 +96,7 @@ struct tether {
 	ev_tstamp wished_at;
 
 	struct receiver *receiver; /* NULL until the first listener */
-	bool has_lost_listener, has_refused_mapping, has_dialled_out;
+	bool has_lost_listener, has_refused_mapping, has_dialled_out, has_dialled_home;
 	ev_io received;
 	struct call *calls; /* oldest first */
 	size_t call_count;
@@ -220,7 +222,9 @@ static void judge_again(struct call *c)
 /* Ends the wait of a call for which the job will not come home. */
 static void decline(struct tether *t, struct call *c)
 {
-	if (c->verdict.must_wait)
+	if (c->verdict.fallback)
+		c->verdict.kind = c->verdict.fallback;
+	if (c->verdict.must_wait || c->verdict.fallback)
 		return;
 	if (tether_is_ipc_call(c->what.number))
 		(void)answer(t, c, -ENOSYS, 0);
@@ -377,7 +381,8 @@ static void judge_call(struct tether *t, const struct call *c)
 {
 	struct tether_question question = {.call = c->what,
 					   .may_need_home = carried_may_need_home(t->carried),
-					   .has_dialled_out = t->has_dialled_out};
+					   .has_dialled_out = t->has_dialled_out,
+					   .has_dialled_home = t->has_dialled_home};
 
 	if (!trapped_call_find_peer(t->carried, &c->what, &question.peer))
 		return;
@@ -474,7 +479,7 @@ static void ask_for_pull(const struct tether *t, struct call *c)
 	char text[PULL_TEXT_MAX + sizeof(PULL_WAITS)];
 
 	snprintf(text, sizeof(text), "%s%s", c->verdict.text,
-		 c->verdict.must_wait ? PULL_WAITS : "");
+		 c->verdict.must_wait && !c->verdict.fallback ? PULL_WAITS : "");
 	request_pull(t, text, &c->verdict.service);
 	c->asked_at = ev_now(event_loop);
 }
@@ -674,8 +679,11 @@ static void judge_lock(struct tether *t, struct call *c)
 			return;
 		}
 	}
-	if (job_copy_is_at_home(t->copy) ||
-	    !directory_lock_is_on_output(&c->what, streams_stdio(t->streams)))
+	c->is_judged = trapped_call_takes_turn(t->carried, &c->what);
+	if (c->is_judged)
+		c->verdict = (struct verdict){VERDICT_PULL, .text = LOCKS_BESIDE_KEPT};
+	else if (job_copy_is_at_home(t->copy) ||
+		 !directory_lock_is_on_output(&c->what, streams_stdio(t->streams)))
 		let_go_on(t, c);
 }
 
@@ -688,6 +696,8 @@ bool tether_lets_go(struct tether *t, struct err *why)
 	}
 	if (!socket_calls_let_go(t->sockets))
 		return err_set(why, false, "it is making a connection; try again in a moment");
+	if (!kept_calls_let_go())
+		return err_set(why, false, "it is using a file of its home; try again in a moment");
 	if (t->errand.state == ERRAND_NONE)
 		return true;
 	t->errand.paused_until = ev_time() + PAUSE_SECONDS;
@@ -706,13 +716,27 @@ static void advance_socket(struct tether *t, struct call *c)
 		t->sockets, &(struct socket_call){c->listener, c->id, &c->what, c->socket});
 
 	c->verdict.reaches_nobody = outcome != SOCKET_CALL_NEEDS_HOME;
-	if (outcome == SOCKET_CALL_NEEDS_HOME)
+	c->verdict.fallback = outcome == SOCKET_CALL_FINDS_NO_ROOM ? VERDICT_SOCKET : VERDICT_GO_ON;
+	t->has_dialled_home |= outcome == 0 || outcome == -EINPROGRESS;
+	if (outcome == SOCKET_CALL_NEEDS_HOME || outcome == SOCKET_CALL_FINDS_NO_ROOM)
 		c->verdict.kind = VERDICT_PULL;
 	else if (outcome == SOCKET_CALL_GOES_ON ||
 		 (outcome == -ECONNREFUSED && c->verdict.service.kind == SERVICE_TCP))
 		let_go_on(t, c);
 	else if (outcome != SOCKET_CALL_WAITS)
 		(void)answer(t, c, outcome, 0);
+}
+
+static void advance_kept(struct tether *t, struct call *c)
+{
+	int64_t result = 0;
+	const enum kept_call_state state =
+		kept_call_advance(t->carried, t->copy, &c->what, &result);
+
+	if (state == KEPT_CALL_DONE)
+		(void)answer(t, c, result, 0);
+	else if (state == KEPT_CALL_UNMADE)
+		c->verdict.kind = VERDICT_PULL;
 }
 
 static void advance_sockets(struct tether *t)
@@ -723,6 +747,8 @@ static void advance_sockets(struct tether *t)
 	DL_FOREACH_SAFE (t->calls, c, next) {
 		if (c->verdict.kind == VERDICT_SOCKET)
 			advance_socket(t, c);
+		else if (c->verdict.kind == VERDICT_KEPT)
+			advance_kept(t, c);
 		else if (c->verdict.kind == VERDICT_FLUSH &&
 			 carried_has_passed(t->carried, c->fence))
 			sort_call(t, c);
@@ -848,6 +874,10 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 
 	if (used >= 0) {
 		pull_for(c, "uses the inherited", used);
+		if (kept_call_can_be_made(&c->what))
+			c->verdict.fallback = VERDICT_KEPT;
+		if (kept_call_is_begun(&c->what))
+			c->verdict.kind = VERDICT_KEPT;
 	} else if (t->untrapped.len && !tether_filter_holds(&t->untrapped, data)) {
 		trapped_call_note_vain(t->carried, &c->what);
 		(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);

@@ -238,8 +238,8 @@ class FileFirst:
         return seen
 
 
-USUAL = [Unread, Bulk, WorkerEndsOutput, ParentEndsOutput, BothEnd, ParentCloses, ParentIsKilled, WorkerLeavesInput, Names,
-         Options, FileFirst]
+USUAL = [Unread, Bulk, WorkerEndsOutput, ParentEndsOutput, BothEnd, ParentCloses, ParentIsKilled, WorkerLeavesInput,
+         Names, Options, FileFirst]
 
 
 class WorkerIsKilled:

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Repeats the job's call in a way that does not wait; see kept_call.h. */
+#include "cli/run/family/kept_call.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+static int flags_of(const struct lane_forward *f)
+{
+	return f->number == SYS_sendto || f->number == SYS_recvfrom ? (int)f->args[2] : 0;
+}
+
+static bool is_ready(int fd, short event)
+{
+	const bool ready = fd_poll(fd, event, 0);
+
+	errno = EAGAIN;
+	return ready;
+}
+
+/* Returns as a system call does. @into has room for what the call reads. */
+static int64_t call(int fd, const struct lane_forward *f, const struct fifo *data, void *into)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		return -1;
+	switch (f->number) {
+	case SYS_write:
+	case SYS_writev:
+	case SYS_sendto:
+		if (S_ISSOCK(st.st_mode) || f->number == SYS_sendto)
+			return send(fd, fifo_data(data), data->len,
+				    flags_of(f) | MSG_DONTWAIT | MSG_NOSIGNAL);
+		return is_ready(fd, POLLOUT)
+			       ? write(fd, fifo_data(data),
+				       S_ISFIFO(st.st_mode) ? MIN(data->len, PIPE_BUF) : data->len)
+			       : -1;
+	case SYS_read:
+	case SYS_recvfrom:
+		if (S_ISSOCK(st.st_mode) || f->number == SYS_recvfrom)
+			return recv(fd, into, f->args[1], flags_of(f) | MSG_DONTWAIT);
+		return is_ready(fd, POLLIN) ? read(fd, into, f->args[1]) : -1;
+	case SYS_pwrite64:
+		return pwrite(fd, fifo_data(data), data->len, (off_t)f->args[2]);
+	case SYS_pread64:
+		return pread(fd, into, f->args[1], (off_t)f->args[2]);
+	case SYS_fstat:
+		memcpy(into, &st, sizeof(st));
+		return 0;
+	case SYS_flock:
+		return flock(fd, (int)f->args[0] | LOCK_NB);
+	case SYS_lseek:
+	case SYS_ftruncate:
+	case SYS_fsync:
+	case SYS_fdatasync:
+		return syscall((long)f->number, fd, f->args[0], f->args[1]);
+	default:
+		errno = ENOSYS;
+		return -1;
+	}
+}
+
+static bool may_wait(int fd, const struct lane_forward *f)
+{
+	if (f->number == SYS_flock)
+		return !(f->args[0] & LOCK_NB);
+	return !(flags_of(f) & MSG_DONTWAIT) && !(fcntl(fd, F_GETFL) & O_NONBLOCK);
+}
+
+int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
+		   struct fifo *payload)
+{
+	_cleanup_free_ void *into = NULL;
+	struct lane_forward f = {0};
+	size_t room = 0;
+	int64_t result;
+
+	memcpy(&f, record->data, MIN(record->len, sizeof(f)));
+	if (f.number == SYS_read || f.number == SYS_pread64 || f.number == SYS_recvfrom)
+		room = f.args[1];
+	if (room > LANE_PAYLOAD_MAX)
+		return -EPROTO;
+	into = malloc(room + sizeof(struct stat));
+	if (!into)
+		return -ENOMEM;
+	result = call(fd, &f, payload, into);
+	if (result < 0)
+		result = -errno;
+	fifo_clear(payload);
+	lane_send_payload(lane, &result, sizeof(result));
+	if (result >= 0)
+		lane_send_payload(lane, into,
+				  f.number == SYS_fstat ? sizeof(struct stat)
+							: MIN(room, (size_t)result));
+	lane_tell(lane, LANE_RESULT, record->id,
+		  result == -EAGAIN && may_wait(fd, &f) ? -EAGAIN : 0);
+	return 0;
+}

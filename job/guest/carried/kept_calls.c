@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Copies a call's data between the job's memory and the lane; see kept_calls.h. */
+#include "job/guest/carried/kept_calls.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <utlist.h>
+
+#include "ckpt/process/tasks.h"
+#include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/child.h"
+#include "common/system/proc.h"
+#include "job/guest/event_loop.h"
+
+#define COPY_MS 5000
+#define PAUSE_SECONDS 0.2
+
+static const struct shape {
+	uint16_t number;
+	enum { NO_DATA, WRITES, WRITES_VECTOR, READS, READS_STAT } data;
+} shapes[] = {
+	{SYS_write, WRITES},         {SYS_pwrite64, WRITES},  {SYS_sendto, WRITES},
+	{SYS_writev, WRITES_VECTOR}, {SYS_read, READS},       {SYS_pread64, READS},
+	{SYS_recvfrom, READS},       {SYS_fstat, READS_STAT}, {SYS_lseek, NO_DATA},
+	{SYS_ftruncate, NO_DATA},    {SYS_fsync, NO_DATA},    {SYS_fdatasync, NO_DATA},
+	{SYS_flock, NO_DATA},
+};
+
+struct output {
+	size_t len;
+	uint8_t bytes[LANE_PAYLOAD_MAX];
+};
+
+struct errand {
+	struct carried *carried;
+	struct held_call what;
+	ino_t namespace;
+	enum kept_call_state state;
+	struct output *output; /* shared with the child that fills it */
+	struct fifo answer;
+	struct errand *prev, *next;
+};
+
+static struct errand *errands;
+static ev_tstamp paused_until;
+
+static const struct shape *shape_of(const struct held_call *call)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(shapes); i++)
+		if (shapes[i].number == call->number)
+			return &shapes[i];
+	return NULL;
+}
+
+bool kept_call_can_be_made(const struct held_call *call)
+{
+	const struct shape *s = shape_of(call);
+
+	if (!s || ((s->data == WRITES || s->data == READS) && call->args[2] > LANE_PAYLOAD_MAX))
+		return false;
+	return (call->number != SYS_sendto && call->number != SYS_recvfrom) ||
+	       (!call->args[4] && !(call->args[3] & MSG_WAITALL));
+}
+
+/* This and the next run in a child, because the job's memory may block. */
+static int copy_out(void *errand)
+{
+	const struct errand *e = errand;
+	const bool is_vector = e->what.number == SYS_writev;
+	const size_t count = is_vector ? (uint32_t)e->what.args[2] : 1;
+	const int memory = held_call_open_memory(&e->what, e->namespace);
+	uint64_t part[] = {e->what.args[1], e->what.args[2]}; /* as in a struct iovec */
+	struct output *o = e->output;
+
+	if (memory < 0 || count > IOV_MAX)
+		return -EINVAL;
+	for (size_t i = 0; i < count; i++) {
+		if (is_vector && pread(memory, part, sizeof(part),
+				       (off_t)(e->what.args[1] + i * sizeof(part))) != sizeof(part))
+			return -EFAULT;
+		if (part[1] > sizeof(o->bytes) - o->len ||
+		    pread(memory, o->bytes + o->len, part[1], (off_t)part[0]) != (ssize_t)part[1])
+			return -EFAULT;
+		o->len += part[1];
+	}
+	return 0;
+}
+
+static int copy_in(void *errand)
+{
+	const struct errand *e = errand;
+	const size_t room = e->what.number == SYS_fstat ? sizeof(struct stat) : e->what.args[2];
+
+	return fd_pwrite_full(held_call_open_memory(&e->what, e->namespace), fifo_data(&e->answer),
+			      MIN(e->answer.len, room), e->what.args[1]);
+}
+
+static void on_result(void *errand, uint32_t id, int32_t value, const struct socket_facts *unused)
+{
+	struct errand *e = errand;
+
+	e->answer = carried_take_payload(e->carried);
+	e->state =
+		value == 0 && e->answer.len >= sizeof(int64_t) ? KEPT_CALL_DONE : KEPT_CALL_UNMADE;
+}
+
+static const struct carried_entry *find_entry(const struct errand *e)
+{
+	const struct held_fd_name name = held_call_fd_name(&e->what, e->what.args[0]);
+	const struct carried_entry *shared = carried_find_socket(e->carried, name.s);
+	_cleanup_free_ char *info = NULL;
+	char file[32];
+
+	if (shared)
+		return shared->mode == CARRIED_SHARED ? shared : NULL;
+	snprintf(file, sizeof(file), "fdinfo/%d", (int)e->what.args[0]);
+	return proc_read(e->what.tid, file, &info) < 0
+		       ? NULL
+		       : carried_find_inode(e->carried, number_after(info, "\nino:", 10), false);
+}
+
+static void ask(struct errand *e, const struct shape *s)
+{
+	const uint64_t *a = e->what.args;
+	const struct lane_forward f = {s->number, {a[1], a[2], a[3]}};
+	const struct carried_entry *entry = find_entry(e);
+
+	e->output = mmap(NULL, sizeof(*e->output), PROT_READ | PROT_WRITE,
+			 /* cppcheck-suppress invalidFunctionArg ; there is no file */
+			 MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	if (e->output == MAP_FAILED)
+		return;
+	if (entry && ((s->data != WRITES && s->data != WRITES_VECTOR) ||
+		      child_call("mosix-copy", copy_out, e, COPY_MS) == 0)) {
+		e->state = KEPT_CALL_ASKED;
+		carried_send_payload(e->carried, e->output->bytes, e->output->len);
+		carried_ask(e->carried,
+			    (struct lane_record){LANE_FORWARD, entry->id, 0, &f, sizeof(f)},
+			    on_result, e);
+	}
+	munmap(e->output, sizeof(*e->output));
+}
+
+static struct errand *find(const struct held_call *call)
+{
+	struct errand *e;
+
+	DL_FOREACH (errands, e)
+		if (!memcmp(&e->what, call, sizeof(*call)))
+			break;
+	return e;
+}
+
+bool kept_call_is_begun(const struct held_call *call)
+{
+	return find(call);
+}
+
+static void forget(struct errand *e)
+{
+	DL_DELETE(errands, e);
+	fifo_clear(&e->answer);
+	free(e);
+}
+
+/* One at a time, which bounds the data in the lane. */
+static bool must_pause(void)
+{
+	const struct errand *asked;
+
+	DL_SEARCH_SCALAR(errands, asked, state, KEPT_CALL_ASKED);
+	return asked || ev_now(event_loop) < paused_until;
+}
+
+enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy *copy,
+				       const struct held_call *call, int64_t *ret_result)
+{
+	const struct shape *s = shape_of(call);
+	struct errand *e = find(call);
+	enum kept_call_state state;
+
+	if (!s)
+		return KEPT_CALL_UNMADE;
+	if (!e) {
+		if (must_pause() || !(e = malloc(sizeof(*e))))
+			return KEPT_CALL_ASKED;
+		*e = (struct errand){c, *call, tasks_namespace(copy->init, "pid"),
+				     .state = KEPT_CALL_UNMADE};
+		DL_APPEND(errands, e);
+		ask(e, s);
+	}
+	state = e->state;
+	if (state == KEPT_CALL_DONE) {
+		memcpy(ret_result, e->answer.buf + e->answer.head, sizeof(*ret_result));
+		fifo_drop(&e->answer, sizeof(*ret_result));
+		if (s->data >= READS && e->answer.len &&
+		    child_call("mosix-copy", copy_in, e, COPY_MS) < 0)
+			*ret_result = -EFAULT;
+	}
+	if (state != KEPT_CALL_ASKED)
+		forget(e);
+	return state;
+}
+
+bool kept_calls_let_go(void)
+{
+	struct errand *e, *next;
+
+	DL_FOREACH_SAFE (errands, e, next)
+		if (e->state == KEPT_CALL_UNMADE ||
+		    (e->state == KEPT_CALL_DONE && kill(e->what.tid, 0) < 0))
+			forget(e);
+	if (errands)
+		paused_until = ev_time() + PAUSE_SECONDS;
+	return !errands;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Lets the deputy make a call on a kept descriptor when the job cannot come home for it. The very
+ * thread that waits may be what prevents the move, as with a lock or a half-read directory.
+ *
+ * A freeze makes the thread start its call again. The result waits for that, so it is made once.
+ */
+#ifndef MOSIX_JOB_GUEST_CARRIED_KEPT_CALLS_H
+#define MOSIX_JOB_GUEST_CARRIED_KEPT_CALLS_H
+
+#include "common/system/held_call.h"
+#include "job/guest/carried/carried.h"
+
+bool kept_call_can_be_made(const struct held_call *call);
+/* True if the deputy has been asked for this very call. */
+bool kept_call_is_begun(const struct held_call *call);
+
+enum kept_call_state {
+	KEPT_CALL_ASKED, /* call the function again later */
+	KEPT_CALL_DONE,
+	KEPT_CALL_UNMADE, /* it would wait, or cannot be sent */
+};
+
+enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy *copy,
+				       const struct held_call *call, int64_t *ret_result);
+/* False while a thread has yet to get its result. New calls then pause for a moment. */
+bool kept_calls_let_go(void);
+
+#endif
