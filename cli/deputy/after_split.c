@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -15,6 +16,8 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/number.h"
+#include "common/system/proc.h"
+#include "job/link/lane.h"
 #include "job/watcher/deputy_call.h"
 
 static int receive_fd(int guest)
@@ -46,30 +49,40 @@ static Mosix__JobSpec *fetch_job(void)
 	return steal_ptr(spec);
 }
 
-static bool is_listed(const Mosix__JobSpec *spec, int fd)
+static const Mosix__Descriptor *find_listed(const Mosix__JobSpec *spec, int fd)
 {
 	for (size_t i = 0; i < spec->n_descriptors; i++)
 		if (spec->descriptors[i]->number == (uint32_t)fd)
-			return true;
-	return false;
+			return spec->descriptors[i];
+	return NULL;
 }
 
-static void close_moved_files(const Mosix__JobSpec *spec)
+/*
+ * Closes what the job has taken along, and notes what we may have to hold for it. It may have
+ * opened or closed sockets since the plan was made.
+ */
+static bool sort_descriptors(struct run_automatic *a)
 {
-	unsigned int next = STDERR_FILENO + 1;
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	size_t capacity = 0;
+	struct stat st;
 
-	for (int fd = 0; fd <= STDERR_FILENO; fd++)
-		if (spec->stdio[fd] == MOSIX__STDIO_KIND__STDIO_NULL && !is_listed(spec, fd))
-			close(fd);
-	for (size_t i = 0; i < spec->n_descriptors; i++) {
-		const unsigned int kept = spec->descriptors[i]->number;
+	if (proc_fds_open(&f, getpid()) < 0)
+		return false;
+	while (proc_fds_next(&f)) {
+		const Mosix__Descriptor *d = find_listed(a->split, f.number);
 
-		if (kept > next)
-			(void)close_range(next, kept - 1, 0);
-		if (kept >= next)
-			next = kept + 1;
+		if (fcntl(f.number, F_GETFD) != 0 || (d && !d->carried_mode) ||
+		    (f.number <= STDERR_FILENO &&
+		     a->split->stdio[f.number] != MOSIX__STDIO_KIND__STDIO_NULL))
+			continue;
+		if (fstat(f.number, &st) < 0 ||
+		    !(S_ISSOCK(st.st_mode) || (d && d->carried_mode != CARRIED_OWN)))
+			close(f.number);
+		else if (ARRAY_APPEND(a->carried, capacity, a->carried_count, f.number) < 0)
+			return false;
 	}
-	(void)close_range(next, ~0u, 0);
+	return true;
 }
 
 /* The job has these timers too. It gets all other signals that have come since it was saved. */
@@ -95,7 +108,7 @@ static void stop_timers(void)
 struct deputy_end after_split_run(void)
 {
 	_cleanup_(msg_freep) Mosix__JobSpec *spec = fetch_job();
-	const struct run_automatic automatic = {.split = spec};
+	struct run_automatic automatic = {.split = spec};
 	const struct run_opts opts = {.argv = &program_invocation_name, .automatic = &automatic};
 	struct deputy_end end = {.signal = SIGKILL};
 	struct deputy *d;
@@ -107,9 +120,8 @@ struct deputy_end after_split_run(void)
 		return end;
 	}
 	deputy_set_title(spec->name);
-	close_moved_files(spec);
 	stop_timers();
-	d = deputy_new(&opts);
+	d = sort_descriptors(&automatic) ? deputy_new(&opts) : NULL;
 	if (!d)
 		voice_say(&voice_of_child, "process %d is lost: out of memory", (int)getpid());
 	else if (deputy_adopt(d, &e) == 0)
@@ -117,6 +129,7 @@ struct deputy_end after_split_run(void)
 	else
 		voice_say(deputy_voice(d), "%s is lost: %s", spec->name, e.text);
 	deputy_free(d);
+	free(automatic.carried);
 	return end;
 }
 

@@ -190,6 +190,8 @@ static void on_started(struct deputy *d)
 	for (size_t i = 0; i < d->descriptors.count; i++)
 		if (user_descriptors_is_carried(d->descriptors.list[i]))
 			(void)carrier_add(d->carrier, (int)d->descriptors.list[i]->number);
+	for (size_t i = 0; o->automatic && i < o->automatic->carried_count; i++)
+		(void)carrier_add(d->carrier, o->automatic->carried[i]);
 	if (!o->verbose || (o->queue && o->detach))
 		return;
 	nodes_learn_names(d->nodes);

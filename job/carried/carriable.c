@@ -147,7 +147,7 @@ static enum carried_mode judge_socket(struct search *s, struct holding *h, uint6
 	if (is_connection)
 		return judge_connection(s, fd, &f, inode);
 	/* A server at a unix socket often forks workers, which leave best from the parent job. */
-	if (!is_known || (f.family == AF_UNIX && s->scope == CARRIABLE_FOR_SPLIT))
+	if (!is_known || (f.family == AF_UNIX && s->scope >= CARRIABLE_FOR_SPLIT))
 		return STAYS_IN_JOB;
 	return (f.state == SOCKET_BOUND || f.state == SOCKET_LISTENS) ? CARRIED_OWN : STAYS_IN_JOB;
 }
@@ -205,21 +205,34 @@ static const struct carried_file *find_file(const struct carriable *c, const str
 	return NULL;
 }
 
-/* A worker may connect anew for each task, so another socket of its own will do too. */
+/* A worker may connect anew for each task, so its own sockets need not be in the plan. */
 static enum carried_mode planned_mode(struct search *s, struct holding *h, uint64_t inode)
 {
-	const Mosix__JobSpec *spec = s->spec;
-	for (size_t i = 0; h->pid == spec->split->pid && i < spec->n_descriptors; i++) {
-		const Mosix__Descriptor *d = spec->descriptors[i];
+	if (h->pid != s->spec->split->pid)
+		return STAYS_IN_JOB;
+	for (size_t i = 0; i < s->spec->n_descriptors; i++) {
+		const Mosix__Descriptor *d = s->spec->descriptors[i];
 
-		if (d->number != (uint32_t)h->number || d->source != d->number)
-			continue;
-		if (d->carried_inode == inode ||
-		    (d->carried_mode == CARRIED_OWN && holding_is(h, "socket:[") &&
-		     judge_socket(s, h, inode) == CARRIED_OWN))
+		if (d->number == (uint32_t)h->number && d->carried_inode == inode)
 			return (enum carried_mode)d->carried_mode;
 	}
-	return STAYS_IN_JOB;
+	return h->number > STDERR_FILENO && holding_is(h, "socket:[") &&
+			       judge_socket(s, h, inode) == CARRIED_OWN
+		       ? CARRIED_OWN
+		       : STAYS_IN_JOB;
+}
+
+/* Under another number, a shared file would pass for the process's own. */
+static void check_plan(const struct search *s)
+{
+	size_t missing = 0;
+
+	for (size_t i = 0; i < s->spec->n_descriptors; i++)
+		missing += s->spec->descriptors[i]->carried_mode > CARRIED_OWN;
+	for (size_t i = 0; i < s->found->count; i++)
+		missing -= s->found->files[i].mode > CARRIED_OWN;
+	if (missing)
+		err_set(&s->found->obstacle, 0, "has just closed an inherited descriptor");
 }
 
 static void judge(struct search *s, struct holding *h)
@@ -308,6 +321,8 @@ void carriable_find(struct carriable *ret, enum carriable_scope scope, struct sn
 	/* The port of a server moves in another way, which its open connections would block. */
 	if (s.listens)
 		*ret = (struct carriable){0};
+	if (scope == CARRIABLE_AS_PLANNED)
+		check_plan(&s);
 	if (ret->count)
 		set_traps(&s);
 	snapshot_freep(&s.others);

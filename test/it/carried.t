@@ -232,6 +232,25 @@ forkserver() {
 }
 ! campaign || try "Python's fork server starts any number of pools" forkserver
 
+redials() {
+	gives 'away away away away' <<-'SH'
+		play <<-'PY' | xargs
+		server = socket.create_server(("127.0.0.1", 0)); name = server.getsockname()
+		def task(count):
+		    all = [socket.create_connection(name) for _ in range(count)]; sum(range(1500000))
+		    for s in all: s.send(b"?"); assert s.recv(1) == b"?"
+		for _ in range(4):
+		    if os.fork(): continue
+		    while where() == "home": [task(count) for count in (1, 3, 2, 0)]
+		    task(2); os.write(1, f"{where()} ".encode()); os._exit(0)
+		def serve():
+		    while c := server.accept()[0]: threading.Thread(target=lambda c=c: c.send(c.recv(1))).start()
+		threading.Thread(target=serve, daemon=True).start(); assert not any(os.wait()[1] for _ in range(4))
+		PY
+	SH
+}
+try "workers leave while they open and close connections" redials
+
 siblings() {
 	gives $'hello away\nrefused away\nfree again away' <<-'SH'
 		play <<-'PY'
@@ -383,7 +402,7 @@ unsaved() {
 }
 try "an ordinary job with a connection is not saved" unsaved
 
-# client CODE: a server at home runs the Python on standard input, beside an ordinary job on n2 that has connected to it
+# client JOB SERVER: runs this Python in an ordinary job on n2, and in a server at home to which that has connected
 client() {
 	script <<-SH
 		python3 -u - <<-'PY'
@@ -391,7 +410,7 @@ client() {
 		server = socket.create_server(("127.0.0.1", 7203), backlog=0)
 		code = """from work import *; dial = lambda: socket.create_connection(("127.0.0.1", 7203)); s = dial(); $1"""
 		job = subprocess.Popen(["mosix-run", "-n", "n2", "python3", "-c", code], process_group=0); s = server.accept()[0]
-		$(cat)
+		$2
 		job.wait()
 		PY
 	SH
@@ -399,15 +418,14 @@ client() {
 prints() { assert_eq "$("${@:2}")" "$1"; }
 try "a job that has connected to its home can be called back" prints home \
 	client 'l = socket.create_server(("127.0.0.1", 7204)); s.send(b"."); l.accept(); print(where())' \
-	<<<'s.recv(1); socket.create_connection(("127.0.0.1", 7204))'
-try "a stopped job moves with its connection" prints "b'.' home" client 's.send(b"."); print(s.recv(1), where())' <<-'PY'
-	s.recv(1); job.send_signal(20); os.waitpid(job.pid, os.WUNTRACED)
-	subprocess.check_output(["mosixctl", "migrate", str(job.pid), "n1"]); s.send(b"."); job.send_signal(18)
-PY
+	's.recv(1); socket.create_connection(("127.0.0.1", 7204))'
+try "a stopped job moves with its connection" prints "b'.' home" client 's.send(b"."); print(s.recv(1), where())' \
+	's.recv(1); job.send_signal(20); os.waitpid(job.pid, os.WUNTRACED); \
+	subprocess.check_output(["mosixctl", "migrate", str(job.pid), "n1"]); s.send(b"."); job.send_signal(18)'
 
 full_queue() {
 	assert_match "$(client 'pin = open("/proc/thread-self/stat"); a = dial(); s.send(b"."); dial(); print(where())' \
-		<<<'s.recv(1); time.sleep(1); server.accept()  # longer than the deputy waits')" 'away$'
+		's.recv(1); time.sleep(1); server.accept()  # longer than the deputy waits')" 'away$'
 }
 try "one that cannot move waits at a server's full queue" full_queue
 

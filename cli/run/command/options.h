@@ -33,7 +33,9 @@ struct run_automatic {
 	bool closed_input;                       /* likewise */
 	uint32_t rivals;                         /* as in JobStart */
 	const Mosix__JobSpec *split;             /* if the job runs already, after a split */
-	bool is_worker;                          /* see program_is_pool_worker() */
+	int *carried; /* the descriptors that its guest may then ask for */
+	size_t carried_count;
+	bool is_worker; /* see program_is_pool_worker() */
 };
 
 struct run_opts {

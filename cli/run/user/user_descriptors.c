@@ -356,7 +356,11 @@ bool user_descriptors_copy(struct user_descriptors *ud, const Mosix__JobSpec *sp
 {
 	for (size_t i = 0; i < spec->n_descriptors; i++) {
 		const Mosix__Descriptor *from = spec->descriptors[i];
-		Mosix__Descriptor *d = add(ud, (int)from->number, from->kind, from->source);
+		Mosix__Descriptor *d;
+
+		if (from->kind == KIND(CARRIED))
+			continue;
+		d = add(ud, (int)from->number, from->kind, from->source);
 
 		if (!d)
 			return false;
