@@ -157,7 +157,7 @@ static int wish_port(int fd, uint16_t port)
  * Ends the TIME_WAIT that a job finds when it returns to the node where its connection has ended. A
  * socket that is bound to its port takes over such a connection, but never an open one.
  */
-static bool end_time_wait(const struct job_socket *at, const struct flow *f)
+bool socket_end_time_wait(const struct job_socket *at, const struct flow *f)
 {
 	const union socket_address local = job_socket_address(at, &f->local, f->local_port),
 				   remote = job_socket_address(at, &f->remote, f->remote_port);
@@ -188,7 +188,7 @@ static int open_silently(const struct job_socket *at, struct flow f)
 	    socket_set_int(at->fd, IPPROTO_TCP, TCP_REPAIR, TCP_REPAIR_ON) < 0)
 		return -errno;
 	r = connect(at->fd, &remote.sa, sizeof(remote));
-	if (r < 0 && end_time_wait(at, &f))
+	if (r < 0 && socket_end_time_wait(at, &f))
 		r = connect(at->fd, &remote.sa, sizeof(remote));
 	/* Another connection has these ports. Only SO_PEERNAME shows the remote one. */
 	remote.in.sin_port = htons(ntohs(remote.in.sin_port) % UINT16_MAX + 1);

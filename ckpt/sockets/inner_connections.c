@@ -226,6 +226,9 @@ static int put_back_end(const struct job_sockets *s, const Sockets__Ended *m, ui
 		return -EBADMSG;
 	socket_disconnect(at->fd); /* undoes criu's shutdown() */
 	r = bind_end(s, at, &f);
+	/* A recovery finds the very connection in TIME_WAIT. */
+	if (r == -EADDRINUSE && socket_end_time_wait(at, &f))
+		r = bind_end(s, at, &f);
 	return r < 0 ? r : open_end(at, &f, &m->data, next);
 }
 

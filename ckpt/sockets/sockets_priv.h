@@ -106,6 +106,8 @@ int refuse_urgent_data(const struct job_socket *at, struct err *e);
 /* Returns an address in the family of @at. */
 union socket_address job_socket_address(const struct job_socket *at, const struct in6_addr *ip,
 					uint16_t port);
+/* Returns false if an open connection has the addresses @f. */
+bool socket_end_time_wait(const struct job_socket *at, const struct flow *f);
 /* Gives a socket in repair mode @data to read. */
 int socket_fill_queue(int fd, const ProtobufCBinaryData *data);
 
