@@ -161,6 +161,15 @@ static bool is_socket_of_its_own(const struct holding *h)
 	       (getpeername(fd, (struct sockaddr *)&name, &peer) < 0 || peer == own);
 }
 
+/* A just-in-time compiler may write its code through this file, which follows the process. */
+static bool is_own_memory(const struct holding *h, const char *name)
+{
+	pid_t inner;
+
+	return process_inner_pid(h->process, &inner) >= 0 &&
+	       !strcmp(name, proc_path(inner, "mem").s);
+}
+
 static enum resource find_tie(const struct look *l, struct holding *h, const char *info)
 {
 	const uint64_t flags = number_after(info, "\nflags:", 8);
@@ -170,7 +179,7 @@ static enum resource find_tie(const struct look *l, struct holding *h, const cha
 	if (!name || !holding_stat(h, &st) || stand_in_is_relayed_file(h))
 		return RESOURCE_NONE;
 	if (path_is_within(name, "/proc") || (*name != '/' && strstr(name, "pidfd")))
-		return RESOURCE_PROCESS_FILE;
+		return is_own_memory(h, name) ? RESOURCE_NONE : RESOURCE_PROCESS_FILE;
 	if (flags & (O_ASYNC | O_DIRECT))
 		return RESOURCE_SPECIAL_IO;
 	if (holding_is(h, "anon_inode:") || S_ISREG(st.stx_mode) || S_ISDIR(st.stx_mode))
