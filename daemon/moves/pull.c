@@ -30,6 +30,7 @@
 #define EARLY_TRIES 40 /* if the last one only came too soon, which would hide the real reason */
 /* Both times double with each repetition, this many times at most. */
 #define STAY_MS INT64_C(600000)
+#define RETRY_MS 10000
 #define DECLINE_MS INT64_C(60000)
 #define DOUBLINGS 6
 #define TO_SPREAD "it runs several busy processes, which can spread only from there"
@@ -48,7 +49,8 @@ static void give_up(struct job *j, const char *why)
 {
 	struct err e;
 
-	if (is_to_spread(j))
+	j->pull.retries_at_ms = clock_ms() + RETRY_MS;
+	if (is_to_spread(j) || clock_ms() < j->pull.declines_until_ms)
 		return;
 	j->pull.declines_until_ms = clock_ms() + (DECLINE_MS << j->pull.refusals);
 	j->pull.refusals = MIN(j->pull.refusals + 1, DOUBLINGS);
@@ -193,7 +195,8 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 		on_missed(j, m);
 		return 0;
 	}
-	found = declines(j) ? 0 : find_service(j, m);
+	found = declines(j) ? strstr(m->text, PULL_WAITS) && clock_ms() >= j->pull.retries_at_ms
+			    : find_service(j, m);
 	if (found) {
 		if (found > 0 && !job_is_moving(j) && !j->move.queued)
 			start_pull(j, m->text);

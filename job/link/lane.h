@@ -49,7 +49,7 @@ enum lane_kind {
 	LANE_ACCEPT,  /* at the listener with the id @value */
 	LANE_ADOPT,   /* @id now names the deputy's descriptor @value; the body is its mode, a u8 */
 	LANE_LISTEN,  /* with the backlog @value */
-	LANE_FORWARD, /* a struct lane_forward; the result is 0, or -EAGAIN if the call would wait
+	LANE_FORWARD, /* a struct lane_forward; the result is 0, or -EAGAIN if the rest would wait
 		       */
 	LANE_HATCH,   /* gives a socket through which a guest at home can pass descriptors */
 	LANE_GIFT,    /* take the next one from there */

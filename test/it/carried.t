@@ -96,6 +96,38 @@ stuck() {
 }
 try "if it cannot come, its deputy makes the calls" stuck
 
+stuck_waiting() {
+	assert_match "$(script <<-'SH'
+		play <<-'PY'
+		import signal
+		(a, b), big = socket.socketpair(), os.urandom(700000)
+		def work():
+		    obstacle = open("/proc/thread-self/stat"); sent = b.send(big)
+		    signal.signal(signal.SIGALRM, signal.default_int_handler); signal.setitimer(0, 0.2)
+		    try: b.recv(1)
+		    except KeyboardInterrupt: print(sent, where())
+		    signal.signal(signal.SIGPIPE, signal.SIG_DFL); mark("ready"); await_file("go"); b.send(b".")
+		worker(work, [a]); same = a.recv(len(big), socket.MSG_WAITALL) == big
+		await_file("ready"); a.close(); mark("go"); print(same, os.wait()[1])
+		PY
+	SH
+	)" '700000 away.True 13$'
+}
+try "such a call waits for room, and for signals" stuck_waiting
+
+own_memory() {
+	gives "b'new' away" <<-'SH'
+		play <<-'PY'
+		import ctypes
+		if os.fork(): os.wait(); exit()
+		text, memory = ctypes.create_string_buffer(b"old"), os.open("/proc/self/mem", os.O_RDWR)
+		while where() == "home": sum(range(3000000))
+		os.pwrite(memory, b"new", ctypes.addressof(text)); print(text.value, where())
+		PY
+	SH
+}
+try "a worker leaves with /proc/self/mem, as Julia's have it" own_memory
+
 guarded() { gives 'away home' <<<"spread bash -c 'exec 5>log; far \"where; flock lock where\"; :' | xargs"; }
 try "it comes home before it waits for a lock that may guard such a file" guarded
 
@@ -389,6 +421,19 @@ saved() { # NODE
 }
 try "a family is saved and restored with unread input in its sockets" saved n2
 ! campaign || try "also with a child that has come home" saved n1
+
+closed_since() {
+	gives "b'x'" <<-'SH'
+		job=$(play -d -o said <<-'PY'
+		server = socket.create_server(("127.0.0.1", 0)); a = socket.create_connection(server.getsockname()); b = server.accept()[0]
+		mark("ready"); await_file("go"); a.send(b"x"); a.close(); print(b.recv(1), file=open("out", "w"))
+		PY
+		)
+		await ready; mosixctl checkpoint $job saved >/dev/null; : >go; mosixctl wait $job >/dev/null; rm out
+		mosix-run --restore saved 2>errors || cat errors; cat out
+	SH
+}
+try "and while its old connections are in TIME_WAIT" closed_since
 
 campaign || exit 0
 

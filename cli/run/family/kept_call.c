@@ -76,7 +76,8 @@ static bool may_wait(int fd, const struct lane_forward *f)
 {
 	if (f->number == SYS_flock)
 		return !(f->args[0] & LOCK_NB);
-	return !(flags_of(f) & MSG_DONTWAIT) && !(fcntl(fd, F_GETFL) & O_NONBLOCK);
+	return f->number != SYS_pwrite64 && !(flags_of(f) & MSG_DONTWAIT) &&
+	       !(fcntl(fd, F_GETFL) & O_NONBLOCK);
 }
 
 int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
@@ -86,6 +87,7 @@ int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 	struct lane_forward f = {0};
 	size_t room = 0;
 	int64_t result;
+	bool waits;
 
 	memcpy(&f, record->data, MIN(record->len, sizeof(f)));
 	if (f.number == SYS_read || f.number == SYS_pread64 || f.number == SYS_recvfrom)
@@ -98,13 +100,14 @@ int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 	result = call(fd, &f, payload, into);
 	if (result < 0)
 		result = -errno;
+	waits = (result == -EAGAIN || (result > 0 && (size_t)result < payload->len)) &&
+		may_wait(fd, &f);
 	fifo_clear(payload);
 	lane_send_payload(lane, &result, sizeof(result));
 	if (result >= 0)
 		lane_send_payload(lane, into,
 				  f.number == SYS_fstat ? sizeof(struct stat)
 							: MIN(room, (size_t)result));
-	lane_tell(lane, LANE_RESULT, record->id,
-		  result == -EAGAIN && may_wait(fd, &f) ? -EAGAIN : 0);
+	lane_tell(lane, LANE_RESULT, record->id, waits ? -EAGAIN : 0);
 	return 0;
 }

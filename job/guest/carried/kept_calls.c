@@ -12,6 +12,7 @@
 #include <sys/syscall.h>
 #include <utlist.h>
 
+#include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -46,7 +47,10 @@ struct errand {
 	ino_t namespace;
 	enum kept_call_state state;
 	struct output *output; /* shared with the child that fills it */
-	struct fifo answer;
+	ev_tstamp answered_at;
+	int64_t result;
+	size_t written;     /* by earlier tries */
+	struct fifo answer; /* what it has read */
 	struct errand *prev, *next;
 };
 
@@ -108,9 +112,18 @@ static void on_result(void *errand, uint32_t id, int32_t value, const struct soc
 {
 	struct errand *e = errand;
 
+	fifo_clear(&e->answer);
+	e->answered_at = ev_now(event_loop);
 	e->answer = carried_take_payload(e->carried);
-	e->state =
-		value == 0 && e->answer.len >= sizeof(int64_t) ? KEPT_CALL_DONE : KEPT_CALL_UNMADE;
+	e->state = KEPT_CALL_UNMADE;
+	if (e->answer.len < sizeof(e->result))
+		return;
+	memcpy(&e->result, e->answer.buf + e->answer.head, sizeof(e->result));
+	fifo_drop(&e->answer, sizeof(e->result));
+	if (value == 0)
+		e->state = KEPT_CALL_DONE;
+	else if (e->result > 0)
+		e->written += (size_t)MIN(e->result, LANE_PAYLOAD_MAX);
 }
 
 static const struct carried_entry *find_entry(const struct errand *e)
@@ -142,7 +155,9 @@ static void ask(struct errand *e, const struct shape *s)
 	if (entry && ((s->data != WRITES && s->data != WRITES_VECTOR) ||
 		      child_call("mosix-copy", copy_out, e, COPY_MS) == 0)) {
 		e->state = KEPT_CALL_ASKED;
-		carried_send_payload(e->carried, e->output->bytes, e->output->len);
+		e->written = MIN(e->written, e->output->len);
+		carried_send_payload(e->carried, e->output->bytes + e->written,
+				     e->output->len - e->written);
 		carried_ask(e->carried,
 			    (struct lane_record){LANE_FORWARD, entry->id, 0, &f, sizeof(f)},
 			    on_result, e);
@@ -181,6 +196,32 @@ static bool must_pause(void)
 	return asked || ev_now(event_loop) < paused_until;
 }
 
+/* The kernel offers a signal for the whole process to its first thread. */
+static bool has_signal(pid_t tid)
+{
+	_cleanup_free_ char *status = NULL;
+	uint64_t pending;
+
+	if (proc_read(tid, "status", &status) < 0)
+		return false;
+	pending = number_after(status, "\nSigPnd:", 16);
+	if (number_after(status, "\nTgid:", 10) == (uint64_t)tid)
+		pending |= number_after(status, "\nShdPnd:", 16);
+	return pending & ~number_after(status, "\nSigBlk:", 16);
+}
+
+static int64_t conclude(struct errand *e, const struct shape *s)
+{
+	if (e->written)
+		return (int64_t)e->written + MIN(MAX(e->result, 0), LANE_PAYLOAD_MAX);
+	if (e->result == -EPIPE && (s->number != SYS_sendto || !(e->what.args[3] & MSG_NOSIGNAL)) &&
+	    tasks_namespace(e->what.tid, "pid") == e->namespace)
+		(void)syscall(SYS_tkill, e->what.tid, SIGPIPE);
+	if (s->data >= READS && e->answer.len && child_call("mosix-copy", copy_in, e, COPY_MS) < 0)
+		return -EFAULT;
+	return e->result;
+}
+
 enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy *copy,
 				       const struct held_call *call, int64_t *ret_result)
 {
@@ -198,14 +239,18 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 		DL_APPEND(errands, e);
 		ask(e, s);
 	}
-	state = e->state;
-	if (state == KEPT_CALL_DONE) {
-		memcpy(ret_result, e->answer.buf + e->answer.head, sizeof(*ret_result));
-		fifo_drop(&e->answer, sizeof(*ret_result));
-		if (s->data >= READS && e->answer.len &&
-		    child_call("mosix-copy", copy_in, e, COPY_MS) < 0)
-			*ret_result = -EFAULT;
+	if (e->state == KEPT_CALL_UNMADE && has_signal(call->tid)) {
+		e->state = KEPT_CALL_DONE;
+		e->result = -FAR_AGAIN;
+	} else if (e->state == KEPT_CALL_UNMADE && e->written) {
+		if (!must_pause() &&
+		    ev_now(event_loop) >= e->answered_at + (e->result > 0 ? 0 : PAUSE_SECONDS))
+			ask(e, s);
+		return KEPT_CALL_ASKED;
 	}
+	state = e->state;
+	if (state == KEPT_CALL_DONE)
+		*ret_result = conclude(e, s);
 	if (state != KEPT_CALL_ASKED)
 		forget(e);
 	return state;
@@ -216,8 +261,8 @@ bool kept_calls_let_go(void)
 	struct errand *e, *next;
 
 	DL_FOREACH_SAFE (errands, e, next)
-		if (e->state == KEPT_CALL_UNMADE ||
-		    (e->state == KEPT_CALL_DONE && kill(e->what.tid, 0) < 0))
+		if ((e->state == KEPT_CALL_UNMADE && !e->written) ||
+		    (e->state != KEPT_CALL_ASKED && kill(e->what.tid, 0) < 0))
 			forget(e);
 	if (errands)
 		paused_until = ev_time() + PAUSE_SECONDS;

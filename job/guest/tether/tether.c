@@ -731,7 +731,8 @@ static void advance_kept(struct tether *t, struct call *c)
 {
 	int64_t result = 0;
 	const enum kept_call_state state =
-		kept_call_advance(t->carried, t->copy, &c->what, &result);
+		is_waiting(c) ? kept_call_advance(t->carried, t->copy, &c->what, &result)
+			      : KEPT_CALL_DONE;
 
 	if (state == KEPT_CALL_DONE)
 		(void)answer(t, c, result, 0);
