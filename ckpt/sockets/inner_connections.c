@@ -164,7 +164,11 @@ static int bind_end(const struct job_sockets *s, const struct job_socket *at, co
 		r = -EADDRINUSE;
 	else
 		r = socket_set_int(at->fd, SOL_SOCKET, SO_REUSEADDR, 1);
-	return r == 0 && bind(at->fd, &local.sa, sizeof(local)) < 0 ? -errno : r;
+	if (r < 0 || bind(at->fd, &local.sa, sizeof(local)) == 0)
+		return r;
+	/* A recovery finds the very connection in TIME_WAIT. */
+	(void)socket_end_time_wait(at, f);
+	return bind(at->fd, &local.sa, sizeof(local)) < 0 ? -errno : 0;
 }
 
 static int start_queue(int fd, int queue, uint32_t at)
@@ -226,9 +230,6 @@ static int put_back_end(const struct job_sockets *s, const Sockets__Ended *m, ui
 		return -EBADMSG;
 	socket_disconnect(at->fd); /* undoes criu's shutdown() */
 	r = bind_end(s, at, &f);
-	/* A recovery finds the very connection in TIME_WAIT. */
-	if (r == -EADDRINUSE && socket_end_time_wait(at, &f))
-		r = bind_end(s, at, &f);
 	return r < 0 ? r : open_end(at, &f, &m->data, next);
 }
 
