@@ -169,20 +169,40 @@ static bool is_left_to_plan(struct holding *h, const struct statx *st, const cha
 	       (!(flags & O_CLOEXEC) || number_after(info, "pos:", 10) >= st->stx_size);
 }
 
-static bool is_made_anew(const struct statx *st)
+/* Only such a terminal follows the process. */
+static bool is_standard_terminal(struct holding *h)
+{
+	const char *name = holding_name(h);
+
+	for (unsigned int fd = 0; name && fd <= STDERR_FILENO; fd++) {
+		struct holding *standard = process_find(h->process, HOLDS_DESCRIPTOR, fd);
+
+		if (standard && holding_is(standard, name))
+			return true;
+	}
+	return false;
+}
+
+/* A process's /proc/PID/mem would be dead in its deputy. */
+static bool is_made_anew(struct holding *h, const struct statx *st)
 {
 	const uint32_t major = st->stx_rdev_major;
+	const char *name = holding_name(h);
 
+	if (name && holding_is(h, "/proc/") && !strcmp(basename(name), "mem"))
+		return true;
 	return S_ISDIR(st->stx_mode) ||
-	       (S_ISCHR(st->stx_mode) && (major == MEM_MAJOR || major == UNIX98_PTY_SLAVE_MAJOR ||
-					  (major == TTYAUX_MAJOR && !st->stx_rdev_minor)));
+	       (S_ISCHR(st->stx_mode) &&
+		(major == MEM_MAJOR ||
+		 (major == UNIX98_PTY_SLAVE_MAJOR && is_standard_terminal(h)) ||
+		 (major == TTYAUX_MAJOR && !st->stx_rdev_minor)));
 }
 
 /* A lock that belongs to the open file stays with that. Other locks belong to the process. */
 static enum carried_mode judge_file(struct search *s, struct holding *h, const struct statx *st)
 {
 	const bool is_split = s->scope == CARRIABLE_FOR_SPLIT;
-	const char *info = is_made_anew(st) ? NULL : holding_info(h);
+	const char *info = is_made_anew(h, st) ? NULL : holding_info(h);
 	const uint64_t flags = info ? number_after(info, "\nflags:", 8) : 0;
 	const bool is_locked = info && strstr(info, "\nlock:");
 

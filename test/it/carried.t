@@ -115,6 +115,18 @@ stuck_waiting() {
 }
 try "such a call waits for room, and for signals" stuck_waiting
 
+spare_terminal() {
+	gives $'away\nhome' <<-'SH'
+		cat >kernel.py <<-'PY'
+		from work import *
+		terminal, null = os.dup(1), os.open("/dev/null", os.O_RDWR); [os.dup2(null, fd) for fd in range(3)]
+		worker(lambda: [os.write(terminal, f"{where()}\n".encode()) for _ in range(2)]); os.wait()
+		PY
+		python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' mosix-run --spread --on n2 python3 kernel.py </dev/null | tr -d '\r'
+	SH
+}
+try "a worker leaves beside a spare descriptor of the terminal, as in Jupyter" spare_terminal
+
 own_memory() {
 	gives "b'new' away" <<-'SH'
 		play <<-'PY'

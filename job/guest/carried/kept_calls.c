@@ -243,10 +243,12 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 		e->state = KEPT_CALL_DONE;
 		e->result = -FAR_AGAIN;
 	} else if (e->state == KEPT_CALL_UNMADE && e->written) {
-		if (!must_pause() &&
-		    ev_now(event_loop) >= e->answered_at + (e->result > 0 ? 0 : PAUSE_SECONDS))
-			ask(e, s);
-		return KEPT_CALL_ASKED;
+		if (must_pause() ||
+		    ev_now(event_loop) < e->answered_at + (e->result > 0 ? 0 : PAUSE_SECONDS))
+			return KEPT_CALL_ASKED;
+		e->result = 0;
+		e->state = KEPT_CALL_DONE; /* if the rest cannot be sent */
+		ask(e, s);
 	}
 	state = e->state;
 	if (state == KEPT_CALL_DONE)
