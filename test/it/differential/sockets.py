@@ -387,6 +387,9 @@ def start_worker():
     if not pid and WAY == "fork":
         for s in own:
             s.close()
+        # The last holder of a unix listener stays at home.
+        if FAMILY == socket.AF_UNIX:
+            server.close()
         work(theirs)
         os._exit(0)
     if not pid:
