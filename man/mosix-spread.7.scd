@@ -39,7 +39,7 @@ its submission, or its number of *--cpus* if you give one. *-v* prints the width
 *$MOSIX_WIDE*. Set that variable to choose another.
 
 [[ *Program*
-:[ *What gets the width*
+:[ *Pools that get the width*
 |  Python 3
 :  *Pool()*, *ProcessPoolExecutor()* and *multiprocessing.cpu_count()*
 |  joblib
@@ -165,8 +165,8 @@ counts begin again when the home's *mosixd* restarts.
 *mosix-run -v* ends with the family's CPU time by node. A restart of *mosixd* may drop from it the
 children that ended within one second.
 
-MOSIX never writes into a child's standard error, which a build tool may keep. What a deputy has to
-say comes from the parent job's *mosix-run*, or becomes a notice if that job is detached. Such a line
+MOSIX never writes into a child's standard error, which a build tool may keep. A deputy's message
+comes from the parent job's *mosix-run*, or becomes a notice if that job is detached. Such a line
 is not repeated at once, and is lost if *mosixd* is down for more than five seconds.
 
 # SHARED FILES

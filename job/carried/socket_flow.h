@@ -7,7 +7,7 @@
 #include "job/link/fifo.h"
 #include "job/link/lane.h"
 
-/* What the connections of a job have carried. */
+/* Counts the traffic on a job's connections. */
 struct socket_talk {
 	uint64_t bytes;
 	uint64_t turns; /* how often the job has written after it had got input */

@@ -35,7 +35,7 @@ static const struct argp argp = {
 	       "mosix-spare.",
 };
 
-/* What the job has printed goes ahead of what it has then sent. */
+/* Sends the job's printed output ahead of its later writes to sockets. */
 static void serve_sockets(const struct guest *g)
 {
 	const struct lane *lane = streams_lane(g->streams);

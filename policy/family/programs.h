@@ -81,7 +81,7 @@ bool program_worker_is_worth_splitting(const struct program_worker *w);
 /* True if a child that has made @calls through its deputy in @cpu_ms would be faster at home. */
 bool program_is_too_chatty(uint64_t calls, uint64_t cpu_ms);
 
-/* What a child has done at home in a while. */
+/* Counts a child's work at home in one period. */
 struct program_talk {
 	struct program_run run;
 	uint64_t calls;           /* of read() and write() */

@@ -109,7 +109,7 @@ static int choose_width(const struct run_opts *o, struct width *ret, struct err 
 	return 0;
 }
 
-/* What an outer --wide has set is not the user's choice. */
+/* A variable from an outer --wide is not the user's choice. */
 static void forget_outer_width(void)
 {
 	const char *added = getenv(ADDED);

@@ -14,7 +14,7 @@
 
 struct carried;
 
-/* What the modules above may know of an entry. It lasts until the next carried_serve(). */
+/* Other modules see this part of an entry. It lasts until the next carried_serve(). */
 struct carried_entry {
 	uint32_t id;
 	int32_t home_fd; /* the deputy's number */
