@@ -187,6 +187,17 @@ static void forget(struct errand *e)
 	free(e);
 }
 
+/* A killed thread never fetches its result. */
+static void forget_abandoned(bool unmade_too)
+{
+	struct errand *e, *next;
+
+	DL_FOREACH_SAFE (errands, e, next)
+		if ((unmade_too && e->state == KEPT_CALL_UNMADE && !e->written) ||
+		    (e->state != KEPT_CALL_ASKED && kill(e->what.tid, 0) < 0))
+			forget(e);
+}
+
 /* One at a time, which bounds the data in the lane. */
 static bool must_pause(void)
 {
@@ -232,6 +243,7 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 	if (!s)
 		return KEPT_CALL_UNMADE;
 	if (!e) {
+		forget_abandoned(false);
 		if (must_pause() || !(e = malloc(sizeof(*e))))
 			return KEPT_CALL_ASKED;
 		*e = (struct errand){c, *call, tasks_namespace(copy->init, "pid"),
@@ -260,12 +272,7 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 
 bool kept_calls_let_go(void)
 {
-	struct errand *e, *next;
-
-	DL_FOREACH_SAFE (errands, e, next)
-		if ((e->state == KEPT_CALL_UNMADE && !e->written) ||
-		    (e->state != KEPT_CALL_ASKED && kill(e->what.tid, 0) < 0))
-			forget(e);
+	forget_abandoned(true);
 	if (errands)
 		paused_until = ev_time() + PAUSE_SECONDS;
 	return !errands;
