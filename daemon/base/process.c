@@ -3,7 +3,6 @@
 #include "daemon/base/process.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <sys/pidfd.h>
 #include <sys/socket.h>
@@ -76,16 +75,16 @@ int process_open_peer(struct process *ret, int sock)
 	return process_fill(ret, cred.pid, 0, &pidfd);
 }
 
+/* A closed duplicate would stay in libev's epoll set, and libev would build that whole set anew. */
 int process_copy(struct process *ret, const struct process *p)
 {
-	int pidfd;
+	_cleanup_fd_ int pidfd = pidfd_open(p->pid, 0);
 
-	if (has_ended(p->pidfd))
-		return -ESRCH;
-	pidfd = fcntl(p->pidfd, F_DUPFD_CLOEXEC, 0);
 	if (pidfd < 0)
 		return -errno;
-	*ret = (struct process){p->pid, p->start, pidfd};
+	if (has_ended(p->pidfd))
+		return -ESRCH;
+	*ret = (struct process){p->pid, p->start, steal_fd(&pidfd)};
 	return 0;
 }
 

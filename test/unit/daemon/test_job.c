@@ -4,6 +4,7 @@
  * kernel version, process identity, a job's start time and its stored decisions.
  */
 #include <signal.h>
+#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <termios.h>
@@ -270,6 +271,27 @@ static void test_process(void **state)
 	process_close(&p);
 }
 
+/* mosixd watches the copy, and closes it while a client still has the original. */
+static void test_closed_copy_leaves_epoll(void **state)
+{
+	const int set = epoll_create1(0);
+	struct epoll_event event = {.events = EPOLLIN};
+	struct process p, copy;
+	const pid_t pid = fork();
+
+	if (pid == 0)
+		_exit(0);
+	assert_int_equal(process_open(&p, pid, 0), 0);
+	assert_int_equal(process_copy(&copy, &p), 0);
+	assert_int_equal(epoll_ctl(set, EPOLL_CTL_ADD, copy.pidfd, &event), 0);
+	process_close(&copy);
+	assert_int_equal(waitpid(pid, NULL, 0), pid);
+	assert_int_equal(epoll_wait(set, &event, 1, 0), 0);
+	assert_int_equal(process_copy(&copy, &p), -ESRCH);
+	process_close(&p);
+	close(set);
+}
+
 static void test_peer(void **state)
 {
 	struct process p = {.pidfd = -1};
@@ -332,6 +354,7 @@ int main(void)
 		cmocka_unit_test(test_cpu),
 		cmocka_unit_test(test_kernel),
 		cmocka_unit_test(test_process),
+		cmocka_unit_test(test_closed_copy_leaves_epoll),
 		cmocka_unit_test(test_peer),
 		cmocka_unit_test(test_start_time),
 		cmocka_unit_test(test_decision),
