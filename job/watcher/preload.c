@@ -30,7 +30,7 @@ static int is_system_loader(void *arg, const struct proc_mapping *m)
 	return word_list_has_prefix_of(places, m->name) && strstr(m->name, "/ld-linux-x86-64.");
 }
 
-static bool is_python(pid_t pid)
+bool preload_is_python(pid_t pid)
 {
 	static const char *const names[] = {"python", "pypy", NULL};
 	char exe[PATH_MAX] = "";
@@ -48,7 +48,7 @@ bool preload_make_variable(pid_t pid, char ret[PATH_MAX])
 	const char *own = VARIABLE;
 	size_t len;
 
-	if (!is_python(pid) ||
+	if (!preload_is_python(pid) ||
 	    file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) < 0)
 		return false;
 	for (size_t at = 0; at < len; at += strlen(text + at) + 1)

@@ -11,7 +11,9 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Writes that variable. Returns false if the process is no Python that can load the library. */
+/* True if the process is a Python that can load the library. */
+bool preload_is_python(pid_t pid);
+/* Writes that variable. Returns false if the process is no such Python. */
 bool preload_make_variable(pid_t pid, char ret[PATH_MAX]);
 /* The process must be stopped as for divert.h. The caller may die at any moment. */
 void preload_if_python(pid_t pid);

@@ -39,6 +39,8 @@
 
 #define HISTORY_DIR CONF_RUN "/history"
 #define ARGUMENTS_SEEN 4096 /* bytes */
+#define VAIN_RUNS 16        /* in a row, after which a shell or the like is ignored for a moment */
+#define VAIN_PROGRAMS 61    /* programs may share a count */
 
 struct watcher {
 	const Mosix__JobSpec *spec;
@@ -47,6 +49,7 @@ struct watcher {
 	struct program_history *history;
 	struct exec_stops *stops;
 	struct runs *runs;
+	uint8_t vain_runs[VAIN_PROGRAMS];
 	ev_io reports, ended;
 };
 
@@ -155,6 +158,23 @@ static bool is_worth_sending(const struct watcher *w, const struct start *s, boo
 	       (is_known || joins_crowd(w, s, s->key) || joins_crowd(w, s, s->kin));
 }
 
+/*
+ * The next run of a shell, an interpreter or a starter may be quite another matter, so one vain run
+ * is not enough to ignore it. Python must always stop, to get its library.
+ */
+static void count_run(struct watcher *w, pid_t pid, const struct diversion *d, bool is_vain)
+{
+	uint8_t *count = &w->vain_runs[hash_more(HASH_START, d->path, strlen(d->path)) %
+				       VAIN_PROGRAMS];
+
+	*count = is_vain ? *count + 1 : 0;
+	if (*count < VAIN_RUNS)
+		return;
+	*count = 0;
+	if (!preload_is_python(pid))
+		exec_stops_ignore(w->stops, pid);
+}
+
 /* Returns true if the process will become a deputy. */
 static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 {
@@ -162,13 +182,16 @@ static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 	struct start s = {.pid = pid};
 	enum program_kind kind;
 	struct proc_stat st;
-	bool named;
+	bool named, is_tiny;
 
 	if (!divert_read_path(pid, &d))
 		return false;
 	kind = program_kind_of(basename(d.path));
 	named = kind != PROGRAM_OURS && is_named(w, basename(d.path));
 	s.key = kind == PROGRAM_OURS || kind == PROGRAM_STARTER ? 0 : find_key(pid, &d, kind);
+	is_tiny = s.key && program_history_ask(w->history, s.key) == PROGRAM_TINY;
+	if (!named && !is_script && (kind == PROGRAM_INTERPRETER || kind == PROGRAM_STARTER))
+		count_run(w, pid, &d, is_tiny || (!s.key && !d.is_worker));
 	if (!named && ((!s.key && !d.is_worker) || runs_is_placed(w->runs, pid)))
 		return false;
 	if ((s.key || d.is_worker) && proc_stat(pid, &st) == 0) {
@@ -184,8 +207,7 @@ static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 		return !likeness_obstacle(pid, w->init, w->spec) &&
 		       !host_ties_of_program(pid, w->spec, w->stdio) && divert_to_deputy(pid, &d);
 	}
-	if (!is_script && kind == PROGRAM_PLAIN &&
-	    program_history_ask(w->history, s.key) == PROGRAM_TINY)
+	if (!is_script && kind == PROGRAM_PLAIN && is_tiny)
 		exec_stops_ignore(w->stops, pid);
 	return false;
 }

@@ -257,6 +257,22 @@ hasty_poll() {
 }
 try "a poll without a wait finds shared input" hasty_poll
 
+is_ignored() { # PROGRAM
+	lab sh n1 bash -c 'grep -q "^fanotify ino:$(printf %x "$(stat -Lc %i "$0")") " /proc/$(pgrep -nx mosix-watcher)/fdinfo/*' "$1"
+}
+
+vain_runs() {
+	lab sh n1 rm -f /tmp/spread.go
+	gives away <<-'SH' &
+		program far /bin/dash <<<where
+		spread 'until [ -e /tmp/spread.go ]; do dash -c :; done; far'
+	SH
+	wait_for 20 is_ignored /bin/dash
+	lab sh n1 touch /tmp/spread.go
+	wait $!
+}
+try "a shell that only runs short commands is not stopped each time, but its scripts still leave" vain_runs
+
 no_gain() {
 	local queue
 	queue=$(lab sh n2 ipcmk -Q | grep -o '[0-9]*$')
