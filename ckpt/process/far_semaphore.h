@@ -18,6 +18,8 @@
 
 #define FAR_LIBRARY_NAME "/mosix-far.so"
 #define FAR_LIBRARY MOSIX_LIBEXECDIR FAR_LIBRARY_NAME
+/* The library removes this variable too. It has the name of a process that was executed again. */
+#define FAR_RESTARTED "MOSIX_FAR_RESTARTED="
 #define FAR_FILE_PREFIX "/dev/shm/sem."  /* of the C library, for a name without its slash */
 #define FAR_MEMFD_NAME "mosix-semaphore" /* of one that has no file (job/split/own_semaphore.h) */
 /* How the random names begin that Python makes up. */

@@ -70,10 +70,10 @@ static int read_stat(pid_t pid, const char *name, struct proc_stat *ret)
 	if (sscanf(p + 1,
 		   " %c %d %*s %*s %d %*s %u %*s %" SCNu64 " %" SCNu64 " %*s %" SCNu64 " %" SCNu64
 		   " %" SCNu64 " %" SCNu64 " %*s %*s %*s %*s %" SCNu64
-		   " %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d",
+		   " %*s %*s %*s %*s %*s %" SCNu64 " %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d",
 		   &st.state, &st.parent, &terminal, &flags, &children_faults, &st.faults,
 		   &st.user_ticks, &st.system_ticks, &st.children_user_ticks,
-		   &st.children_system_ticks, &st.start, &st.cpu) != 12)
+		   &st.children_system_ticks, &st.start, &st.stack, &st.cpu) != 13)
 		return -EIO;
 	st.has_terminal = terminal != 0;
 	st.is_fork = flags & PF_FORKNOEXEC;

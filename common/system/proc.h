@@ -19,6 +19,7 @@ struct proc_stat {
 	pid_t parent;
 	uint64_t faults;   /* major page faults */
 	uint64_t start;    /* clock ticks since boot; with the pid, identifies the process */
+	uint64_t stack;    /* the address of its argc */
 	int cpu;           /* the CPU that it runs on, or last ran on */
 	bool has_terminal; /* a controlling one */
 	bool has_reaped;   /* a child that had run */

@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/prctl.h>
 #include <sys/single_threaded.h>
 #include <time.h>
 #include <unistd.h>
@@ -45,7 +46,11 @@ struct stand_in {
 };
 
 static struct far_state state = {.mark = FAR_MARK};
-static bool has_begun_at_home;                   /* in a job that spreads */
+static enum {
+	BEGUN_AS_CHILD, /* it has left at its execve() */
+	BEGUN_IN_CHILD, /* a process on another node has started it */
+	BEGUN_AT_HOME,  /* in a job that spreads */
+} origin;
 static void *_Atomic opened[FAR_SEMAPHORES_MAX]; /* stand-ins, by key */
 /* The last argument of FAR_CALL. */
 static _Thread_local uint64_t written __attribute__((tls_model("initial-exec")));
@@ -84,12 +89,18 @@ __attribute__((constructor)) static void set_up(void)
 {
 	char **to = environ;
 
-	for (char **from = environ; *from; from++)
-		if (!far_is_preload(*from))
+	for (char **from = environ; *from; from++) {
+		if (strncmp(*from, FAR_RESTARTED, strlen(FAR_RESTARTED)) == 0) {
+			(void)prctl(PR_SET_NAME, *from + strlen(FAR_RESTARTED));
+			origin = BEGUN_IN_CHILD;
+		} else if (!far_is_preload(*from)) {
 			*to++ = *from;
+		}
+	}
 	*to = NULL;
 	find_real();
-	has_begun_at_home = access(SPLIT_SOCKET, F_OK) == 0;
+	if (access(SPLIT_SOCKET, F_OK) == 0)
+		origin = BEGUN_AT_HOME;
 	pthread_atfork(own_semaphore_publish, NULL, forget_other_threads);
 }
 
@@ -259,6 +270,8 @@ static bool is_of_python(const char *name)
 /* The real function maps a file, for which the tether pulls a child home. */
 EXPORT sem_t *sem_open(const char *name, int flags, ...)
 {
+	const bool has_own_deputy = state.has_left || origin == BEGUN_AS_CHILD;
+	const bool is_new = flags == (O_CREAT | O_EXCL);
 	unsigned int value = 0;
 	mode_t mode = 0;
 	va_list rest;
@@ -271,16 +284,16 @@ EXPORT sem_t *sem_open(const char *name, int flags, ...)
 	}
 	va_end(rest);
 	own_semaphore_publish();
-	/* In a child at home, a stand-in would tie the process to that child's deputy. */
-	if (!is_of_python(name) || (has_begun_at_home && !state.has_left))
+	/* A stand-in would tie the process to the deputy of the child in which it runs. */
+	if (!is_of_python(name) || !(has_own_deputy || (is_new && origin == BEGUN_IN_CHILD)))
 		return REAL(sem_open)(name, flags, mode, value);
 	key = ask_for_key(name);
-	if (flags == (O_CREAT | O_EXCL) && key < 0 && errno == ENOENT)
+	if (is_new && key < 0 && errno == ENOENT)
 		return own_semaphore_new(name, mode, value);
 	if (!(flags & O_CREAT) && key >= 1 && key <= FAR_SEMAPHORES_MAX)
 		return get_stand_in((uintptr_t)key);
 	/* A real one would not keep its order with the streams of a queue. */
-	if (key < 0 && errno == EMFILE)
+	if (has_own_deputy && key < 0 && errno == EMFILE)
 		return SEM_FAILED;
 	return REAL(sem_open)(name, flags, mode, value);
 }

@@ -5,6 +5,7 @@
 #include <elf.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/user.h>
@@ -21,6 +22,7 @@
 #define VARIABLE "LD_PRELOAD="
 #define WORDS_MAX 8192 /* the kernel has left twice as many below the stack pointer */
 #define ENVIRONMENT_MAX (1u << 20)
+#define STACK_GAP 1024 /* bytes below the stack pointer that the process or its tracer may use */
 
 /* The library may not suit another C library than the system's. */
 static int is_system_loader(void *arg, const struct proc_mapping *m)
@@ -30,14 +32,18 @@ static int is_system_loader(void *arg, const struct proc_mapping *m)
 	return word_list_has_prefix_of(places, m->name) && strstr(m->name, "/ld-linux-x86-64.");
 }
 
-bool preload_is_python(pid_t pid)
+static bool has_name_of_python(pid_t pid)
 {
 	static const char *const names[] = {"python", "pypy", NULL};
 	char exe[PATH_MAX] = "";
 
 	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
-	       word_list_has_prefix_of(names, basename(exe)) &&
-	       proc_maps_each(pid, is_system_loader, NULL) > 0 &&
+	       word_list_has_prefix_of(names, basename(exe));
+}
+
+bool preload_is_python(pid_t pid)
+{
+	return has_name_of_python(pid) && proc_maps_each(pid, is_system_loader, NULL) > 0 &&
 	       access(proc_path(pid, "root" FAR_LIBRARY).s, R_OK) == 0;
 }
 
@@ -91,4 +97,51 @@ void preload_if_python(pid_t pid)
 		memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	if (memory >= 0)
 		add_variable(pid, memory, variable);
+}
+
+/* ------------------------------------------------------------------ a second execve() */
+
+static int is_library(void *unused, const struct proc_mapping *m)
+{
+	return strstr(m->name, FAR_LIBRARY_NAME) != NULL;
+}
+
+bool preload_is_missing(pid_t pid)
+{
+	return has_name_of_python(pid) && proc_maps_each(pid, is_library, NULL) == 0;
+}
+
+struct frame {
+	char path[sizeof("/proc/self/exe")];
+	char name[sizeof(FAR_RESTARTED) + 16];
+	char preload[PATH_MAX];
+	uint64_t envp[WORDS_MAX];
+};
+
+bool preload_write_call(pid_t pid, int memory, uint64_t stack, struct preload_call *ret)
+{
+	const uint64_t base = (stack - STACK_GAP - sizeof(struct frame)) & ~UINT64_C(15);
+	struct frame f = {.path = "/proc/self/exe"};
+	_cleanup_free_ char *name = NULL;
+	struct proc_stat st;
+	size_t count = 0;
+	uint64_t argc;
+
+	if (!preload_make_variable(pid, f.preload) || proc_read(pid, "comm", &name) < 0 ||
+	    proc_stat(pid, &st) < 0 ||
+	    pread(memory, &argc, sizeof(argc), (off_t)st.stack) != sizeof(argc) ||
+	    pread(memory, f.envp, sizeof(f.envp), (off_t)(st.stack + 8 * (argc + 2))) <= 0)
+		return false;
+	while (count < WORDS_MAX && f.envp[count])
+		count++;
+	if (count + 3 > WORDS_MAX)
+		return false;
+	snprintf(f.name, sizeof(f.name), FAR_RESTARTED "%.*s", (int)strlen(name) - 1, name);
+	f.envp[count++] = base + offsetof(struct frame, name);
+	f.envp[count++] = base + offsetof(struct frame, preload);
+	f.envp[count++] = 0;
+	*ret = (struct preload_call){base, st.stack + sizeof(argc),
+				     base + offsetof(struct frame, envp)};
+	return fd_pwrite_full(memory, &f, offsetof(struct frame, envp) + count * sizeof(*f.envp),
+			      base) == 0;
 }

@@ -9,6 +9,7 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 /* True if the process is a Python that can load the library. */
@@ -17,5 +18,19 @@ bool preload_is_python(pid_t pid);
 bool preload_make_variable(pid_t pid, char ret[PATH_MAX]);
 /* The process must be stopped as for divert.h. The caller may die at any moment. */
 void preload_if_python(pid_t pid);
+
+/* True if the process is named like a Python, and its loader has not mapped the library. */
+bool preload_is_missing(pid_t pid);
+
+/* The addresses of the arguments of execve(). */
+struct preload_call {
+	uint64_t path, argv, envp;
+};
+
+/*
+ * Prepares a process that is stopped in its loader to execute itself again, with the library.
+ * Writes to its open @memory, below the @stack pointer. Returns false if it cannot.
+ */
+bool preload_write_call(pid_t pid, int memory, uint64_t stack, struct preload_call *ret);
 
 #endif

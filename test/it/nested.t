@@ -32,8 +32,9 @@ with_make() {
 }
 try "the programs of make leave a script that has left" with_make
 
-with_pool() { # METHOD
+with_pool() { # METHOD [SCRIPT]
 	gives $'away\n[0, 1, 4, 9] True\nend' <<-SH
+		program far-script <<<'far; exit'
 		program far /usr/bin/python3 <<'END'
 		import multiprocessing, os
 		def square(n):
@@ -44,11 +45,12 @@ with_pool() { # METHOD
 		    with multiprocessing.get_context("$1").Pool(2) as pool:
 		        print(pool.map(square, range(4), 1), pool.map(abs, range(50), 1) == list(range(50)))
 		END
-		spread '{ far; echo end; } >log'; cat log
+		spread '{ ${2:-far}; echo end; } >log'; cat log
 	SH
 }
 try "forked workers leave a child, which writes a shared file" with_pool fork
 try "so do spawned ones" with_pool spawn
+try "so do the forks of a Python that the child has started" with_pool fork far-script
 
 shared_streams() {
 	gives $'1\n2 away\n3\n4\n5' <<-'SH'

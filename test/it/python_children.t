@@ -96,6 +96,43 @@ through_env() {
 }
 try "so does a script that env starts" through_env
 
+# Prints what a Python that a child starts knows of itself, and where it is once it has a lock.
+below_script() {
+	family <<-'SH'
+		program tool /usr/bin/python3 <<-'PY'
+		import multiprocessing, os, sys
+		multiprocessing.Lock()
+		print(open("/proc/self/comm").read().strip(), sys.executable, sys.argv[1:], sys.stdin.read(), os.getenv("LD_PRELOAD"),
+		      [name for name in os.environ if "FAR" in name], flush=True)
+		os.system("where")
+		PY
+		program far <<<'printf in | LD_PRELOAD=libm.so.6 tool "" "a b"; echo $?'
+		mosix-run --spread --on n2 --send far sh -c 'far; :'
+	SH
+}
+wanted="tool /usr/bin/python3 ['', 'a b'] in libm.so.6 []"
+with_library() { assert_eq "$(below_script)" "$wanted"$'\naway\n0'; }
+try "so does a Python that the child starts" with_library
+
+lone_at_home() {
+	gives 'away home True' <<-'PY'
+		if not is_child: child(); exit()
+		if sys.argv[1]: print(sys.argv[1], where(), "mosix-far" in open("/proc/self/maps").read()); exit()
+		first = where(); SemLock(1, 1, 1, "/mine", True)
+		os.execv(sys.argv[0], ["far", first])
+	PY
+}
+try "a Python gets the library in a child that has just come home, too" lone_at_home
+
+without_library() {
+	needs_fail_points
+	on_exit 'lab sh n2 rm -f /run/mosix-fail/tether.execve'
+	lab sh n2 sh -c 'mkdir -p /run/mosix-fail; echo error >/run/mosix-fail/tether.execve'
+	assert_eq "$(below_script)" "$wanted"$'\nhome\n0'
+	lab sh n2 rm /run/mosix-fail/tether.execve
+}
+try "if that cannot execute itself again, it runs on and comes home for its lock" without_library
+
 spawned_pool() {
 	gives "away {'home'}" <<-'PY'
 		if __name__ == "__main__":

@@ -108,6 +108,9 @@ static const struct sock_filter groups[] = {
 	LOAD(nr),
 };
 
+/* A child that has come home may have no watcher yet, and its Pythons need their library. */
+static const struct sock_filter new_programs[] = {SKIP(BPF_JEQ, SYS_set_tid_address, 0, 1), HOLD};
+
 /* Holds the call if its first argument is one of @fds. Appends @n + 3 instructions. */
 static size_t append_descriptors(const uint32_t *fds, uint8_t n, struct sock_filter *to,
 				 size_t count)
@@ -273,6 +276,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, stand_ins);
 	if (holds_sharing && job_copy_carries(c))
 		APPEND(ret, count, accepts);
+	if (!is_away && spec->automatic)
+		APPEND(ret, count, new_programs);
 	if (c->view.token)
 		count = append_stat_calls(&c->view, ret, count);
 	if (holds_sharing)

@@ -7,7 +7,7 @@
  *   The call's site is patched if its form allows that and all other threads are idle, so that it
  *   is not held again.
  * - glibc's loader calls set_tid_address() before the program can handle a signal or start a
- *   thread. All calls of glibc are patched then.
+ *   thread. All calls of glibc are patched then, and a Python in a child gets mosix-far.so.
  * - A shim gets this node's token after a move, and the answer to its questions.
  *
  * A thread is traced for a moment, so this inspector does not die with the guest.
