@@ -24,14 +24,20 @@ already has the file open sees another program's *write*(2) as soon as that call
 *Names and attributes changed on a client.* All nodes see the change when the call returns. But
 while a client writes to a file in quick succession and no other program has it open,
 *stat*(2) and *truncate*(2) on the server do not wait for the writes in flight. Those writes have
-arrived by the time *close*(2) or *fsync*(2) returns.
+arrived by the time *close*(2) or *fsync*(2) returns, and before any _news_ from the job.
+
+*News from a job* is its output to pipes and terminals, its signals and exit status, and all that
+*mosix-run* passes on for it: data, a shutdown or a close on a connection within its home, and with
+*--spread* a semaphore's post. News waits up to two seconds for the job's earlier writes. A message
+through any other socket does not wait, nor does a change on another file system; call *fsync*(2)
+first.
 
 *Names and attributes changed on the server.* Clients see the change shortly afterwards, usually
 within a millisecond. A job sees the changes at its home before it starts, before it continues after
-a move, and before it receives any later input from *mosix-run* or any later signal. Clients do
-not cache names and attributes that changed in the last two seconds (ten on older kernels), so they
-see further changes at once. A client does cache a file that it has just created, and sees
-*chmod*(2) or *truncate*(2) of that file by name shortly afterwards.
+a move, and before it receives any later signal, or input from *mosix-run*, which includes that of
+connections within its home. Clients do not cache names and attributes that changed in the last two
+seconds (ten on older kernels), so they see further changes at once. A client does cache a file that
+it has just created, and sees *chmod*(2) or *truncate*(2) of that file by name shortly afterwards.
 
 *Times.* Access times may be out of date. The modification time may also be out of date if a process
 on the server changes the file through a mapping. This lasts until that process unmaps the file, and
@@ -99,9 +105,11 @@ whenever the server has lost a lock that its job still holds, and the job runs o
 job the warning is in the log of its home, and for other programs in that of the client.
 
 A *flock*(2) lock or an open file description lock ends with the last *close*(2) of its file. The
-server knows that before the job's later changes of files, locks, output, signals and exit status take
-effect. The same holds for the close of a program that the job has written. A message through a
-socket can overtake the close, and so can anything after two seconds without an answer.
+server knows that before the job's later changes of files, locks and news take effect. The same holds
+for the close of a program that the job has written. A message through any other socket can overtake
+the close, and so can anything after two seconds without an answer. If a child of *--spread* has
+brought the locked file from home, its output to a pipe, a terminal or a shared socket can also
+overtake the close, by a moment.
 
 On a file that only root may write, another user's *fcntl*(2) lock may also last until that last
 close, unless the program unlocks it; a job that holds it for two seconds gets a warning.

@@ -13,8 +13,7 @@
 #include "common/err.h"
 
 enum job_mark {
-	JOB_MARK_CLOSES, /* others could notice one of its closes (mfsfuse/client/dispatch/closes.h)
-			  */
+	JOB_MARK_CLOSES,       /* it needs the barrier of mfsfuse/client/dispatch/closes.h */
 	JOB_MARK_HELD_MAPS,    /* its tether holds each shared mmap() of a file */
 	JOB_MARK_RIVALS,       /* it has opened a file that others write, so the tether must ask */
 	JOB_MARK_WANTED_HOME,  /* mosixd is to ask for a pull; the text says why */

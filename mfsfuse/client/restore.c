@@ -27,6 +27,7 @@ static void restore_entry(struct write_rec *rec)
 	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
 	struct call *c = NULL;
 	call_fn *done = done_err;
+	const struct file *f;
 	struct mfs_hdr h;
 
 	if (i && i->peer && mfs_hdr_unpack(rec->frame, &h) == 0 && h.len <= MFS_DATA_MAX)
@@ -45,6 +46,8 @@ static void restore_entry(struct write_rec *rec)
 	c->rec = rec;
 	if (h.flags & MFS_FLAG_RECORD)
 		done = new_file_restore_entry(c);
+	else if ((f = file_lock_and_find(c->peer, h.file)))
+		closes_begin_write(rec->id, f->rec->job);
 	queue_restore(c);
 	call_send(c, done);
 }

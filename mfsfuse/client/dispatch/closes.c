@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps a table of the files whose close counts, and a list of those under way; see closes.h. */
+/*
+ * Keeps a table of the files whose close counts, and lists of the closes and early writes that are
+ * under way; see closes.h.
+ */
 #include "mfsfuse/client/dispatch/closes.h"
 
 #include <stdlib.h>
@@ -23,17 +26,18 @@
 #define IDLE_TICKS 5    /* without such a file, after which the order of requests is given up */
 #define ASIDE_MAX 256   /* requests of one job; further ones do not wait */
 
-/* A job with such files. Job 0 stands for all other programs. */
+/* A job with such files or with early writes. Job 0 stands for all other programs. */
 struct closer {
 	uint64_t job;
-	unsigned int files, aside;
+	unsigned int files, writes, aside;
 	UT_hash_handle hh;
 };
 
+/* A close, or an early write. */
 struct close {
-	uint64_t handle;
+	uint64_t handle; /* of the file; for a write, the number of its entry */
 	struct closer *closer;
-	uint64_t number; /* its place in the order of releases; 0: it is not under way */
+	uint64_t number; /* its place in the order of both; 0: it is not under way */
 	int64_t end_ms;  /* from then on nobody waits for it */
 	UT_hash_handle hh;
 	struct close *prev, *next;
@@ -55,7 +59,7 @@ struct barrier {
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects all state of this file */
 static pthread_cond_t ended = PTHREAD_COND_INITIALIZER;
 static struct closer *closers;
-static struct close *expected, *under_way;
+static struct close *expected, *under_way, *writes;
 static struct barrier *barriers;
 static uint64_t last_number;
 static unsigned int idle_ticks;
@@ -71,11 +75,18 @@ static struct close *find_close(uint64_t handle)
 	return c;
 }
 
-static struct closer *get_closer(uint64_t job)
+static struct closer *find_closer(uint64_t job)
 {
 	struct closer *c;
 
 	HASH_FIND(hh, closers, &job, sizeof(job), c);
+	return c;
+}
+
+static struct closer *get_closer(uint64_t job)
+{
+	struct closer *c = find_closer(job);
+
 	if (c)
 		return c;
 	HASH_ADD_NEW(closers, job, job, c);
@@ -86,7 +97,7 @@ static struct closer *get_closer(uint64_t job)
 
 static void free_closer_if_idle(struct closer *c)
 {
-	if (c->files || c->aside)
+	if (c->files || c->writes || c->aside)
 		return;
 	if (c->job)
 		job_mark_clear(c->job, JOB_MARK_CLOSES);
@@ -94,12 +105,19 @@ static void free_closer_if_idle(struct closer *c)
 	free(c);
 }
 
-/* Returns a close of @job up to @mark that is still worth waiting for, or NULL. */
-static const struct close *find_awaited(uint64_t job, uint64_t mark)
+static void set_under_way(struct close **list, struct close *c)
+{
+	c->number = ++last_number;
+	c->end_ms = clock_ms() + WAIT_MS;
+	DL_APPEND(*list, c);
+}
+
+/* Returns an item of @job up to @mark that is still worth waiting for, or NULL. */
+static const struct close *find_awaited(const struct close *list, uint64_t job, uint64_t mark)
 {
 	const int64_t now_ms = clock_ms();
 
-	for (const struct close *c = under_way; c && c->number <= mark; c = c->next)
+	for (const struct close *c = list; c && c->number <= mark; c = c->next)
 		if (c->closer->job == job && now_ms < c->end_ms)
 			return c;
 	return NULL;
@@ -152,6 +170,41 @@ void closes_end(uint64_t handle)
 		(void)eventfd_write(wake_fd, 1);
 }
 
+/* ------------------------------------------------------------------ early writes */
+
+void closes_begin_write(uint64_t entry, uint64_t job)
+{
+	struct closer *closer;
+	struct close *c;
+
+	if (!job)
+		return;
+	LOCK_SCOPE(&lock);
+	closer = get_closer(job);
+	c = closer ? malloc(sizeof(*c)) : NULL;
+	if (!c)
+		return;
+	*c = (struct close){.handle = entry, .closer = closer};
+	closer->writes++;
+	set_under_way(&writes, c);
+}
+
+/* The job keeps its mark until a barrier or a tick, or each write might have to set it again. */
+void closes_end_write(uint64_t entry)
+{
+	struct close *c;
+
+	LOCK_SCOPE(&lock);
+	DL_SEARCH_SCALAR(writes, c, handle, entry);
+	if (!c)
+		return;
+	DL_DELETE(writes, c);
+	c->closer->writes--;
+	if (barriers)
+		(void)eventfd_write(wake_fd, 1);
+	free(c);
+}
+
 /* ------------------------------------------------------------------ requests */
 
 uint64_t closes_note_request(const struct fuse_in_header *h, size_t len)
@@ -165,9 +218,7 @@ uint64_t closes_note_request(const struct fuse_in_header *h, size_t len)
 	c = len >= sizeof(*h) + sizeof(*in) ? find_close(in->fh) : NULL;
 	if (!c || c->number)
 		return 0;
-	c->number = ++last_number;
-	c->end_ms = clock_ms() + WAIT_MS;
-	DL_APPEND(under_way, c);
+	set_under_way(&under_way, c);
 	return c->number - 1;
 }
 
@@ -196,7 +247,7 @@ static bool tells_nobody(uint32_t opcode)
 static void await_turn(const struct request_aside *r)
 {
 	LOCK_SCOPE(&lock);
-	for (const struct close *c; (c = find_awaited(r->closer->job, r->mark));) {
+	for (const struct close *c; (c = find_awaited(under_way, r->closer->job, r->mark));) {
 		const struct timespec end = clock_deadline(c->end_ms - clock_ms());
 
 		pthread_cond_clockwait(&ended, &lock, CLOCK_MONOTONIC, &end);
@@ -230,7 +281,7 @@ bool closes_put_aside(const struct fuse_in_header *h, size_t len, uint64_t mark)
 	LOCK_SCOPE(&lock);
 	/* A release has no caller, and belongs to the job of its file. */
 	c = is_release ? find_close(((const struct fuse_release_in *)(h + 1))->fh) : NULL;
-	c = find_awaited(c ? c->closer->job : job, mark);
+	c = find_awaited(under_way, c ? c->closer->job : job, mark);
 	r = c && c->closer->aside < ASIDE_MAX ? malloc(sizeof(*r) + len) : NULL;
 	if (!r)
 		return false;
@@ -254,15 +305,32 @@ int closes_open_wake_fd(void)
 
 static struct barrier *take_passed_barrier(void)
 {
+	struct closer *closer;
 	struct barrier *b;
 
 	LOCK_SCOPE(&lock);
 	DL_FOREACH (barriers, b)
-		if (!find_awaited(b->job, b->mark))
+		if (!find_awaited(under_way, b->job, b->mark) &&
+		    !find_awaited(writes, b->job, b->mark))
 			break;
-	if (b)
-		DL_DELETE(barriers, b);
+	if (!b)
+		return NULL;
+	DL_DELETE(barriers, b);
+	closer = find_closer(b->job);
+	if (closer)
+		free_closer_if_idle(closer);
+	else
+		job_mark_clear(b->job, JOB_MARK_CLOSES); /* an earlier process may have left it */
 	return b;
+}
+
+static bool has_files(uint64_t job)
+{
+	const struct closer *c;
+
+	LOCK_SCOPE(&lock);
+	c = find_closer(job);
+	return c && c->files;
 }
 
 int closes_answer_barriers(struct chan *c)
@@ -286,7 +354,8 @@ int closes_begin_barrier(struct chan *c, const Mosix__MfsBarrier *m)
 
 	if (!b)
 		return 0; /* mosixd stops waiting by itself */
-	open_requests_catch_up(CATCH_UP_MS);
+	if (has_files(m->job))
+		open_requests_catch_up(CATCH_UP_MS);
 	pthread_mutex_lock(&lock);
 	*b = (struct barrier){.number = m->number,
 			      .job = m->job,
@@ -299,7 +368,11 @@ int closes_begin_barrier(struct chan *c, const Mosix__MfsBarrier *m)
 
 int closes_tick(struct chan *c)
 {
+	struct closer *closer, *next;
+
 	pthread_mutex_lock(&lock);
+	HASH_ITER (hh, closers, closer, next)
+		free_closer_if_idle(closer);
 	if (!expected && ++idle_ticks == IDLE_TICKS)
 		open_requests_forget_order();
 	pthread_mutex_unlock(&lock);

@@ -7,6 +7,9 @@
  * written, which nobody can execute until then. The job's later requests wait for them here. mosixd
  * holds its output, signals and exit status for a barrier (daemon/copies/closes.h). Nothing waits
  * for more than two seconds.
+ *
+ * That barrier also waits for the job's early writes (write_back/queue.h), because stat(2) on the
+ * server does not. Requests do not wait for those here: the server keeps their order.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_CLOSES_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_CLOSES_H
@@ -30,9 +33,14 @@ bool closes_put_aside(const struct fuse_in_header *h, size_t len, uint64_t mark)
 /* Says that the server no longer has the file with that handle, or never will learn of its end. */
 void closes_end(uint64_t handle);
 
+/* Makes the barriers of @job wait for the write with that number. Call it before the answer. */
+void closes_begin_write(uint64_t entry, uint64_t job);
+/* Ignores a number that has not begun. */
+void closes_end_write(uint64_t entry);
+
 /* The rest is for the thread of the daemon link. This returns its wake_fd, or -1. */
 int closes_open_wake_fd(void);
-/* Replies once the servers know of all closes that have returned to the programs of m->job. */
+/* Replies once the servers have all closes and writes that have returned to m->job. */
 int closes_begin_barrier(struct chan *c, const Mosix__MfsBarrier *m);
 int closes_answer_barriers(struct chan *c);
 /* Call it about once a second. */

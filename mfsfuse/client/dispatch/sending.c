@@ -13,10 +13,12 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/cache/cached_names.h"
 #include "mfsfuse/client/cache/delegations.h"
+#include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/recover_inodes.h"
@@ -122,6 +124,8 @@ static void send_in_turn(struct peer *p, struct call *c)
  */
 static fuse_req_t submit_call(struct call *c, enum entry_kind kind)
 {
+	/* A process outside the job may have opened the file, so we go by the caller. */
+	const uint64_t writer = kind == ENTRY_WRITE ? caller_job(c->pid) : 0;
 	struct peer *p = c->peer;
 	fuse_req_t early = NULL;
 
@@ -143,6 +147,8 @@ static fuse_req_t submit_call(struct call *c, enum entry_kind kind)
 		watchdog_kick();
 	if (kind != ENTRY_NONE && queue_try_enter(c, kind))
 		early = steal_ptr(c->req);
+	if (early)
+		closes_begin_write(c->rec->id, writer);
 	if (!c->parked)
 		send_in_turn(p, c);
 	else if (!p->stream)
@@ -272,6 +278,8 @@ static void end_entry(struct call *c, const struct result *r)
 	file_unpinp(&c->pinned);
 	if (is_logged)
 		FAIL_POINT("mfs/settle");
+	else
+		closes_end_write(c->rec->id);
 	pthread_mutex_lock(&c->peer->lock);
 	queue_leave(c, is_applied);
 	if (is_logged)
