@@ -69,10 +69,14 @@ static void take_output(struct socket_flow *f, enum flow_pace pace)
 		struct msghdr m = {.msg_iov = &part, .msg_iovlen = 1};
 		const ssize_t n = recvmsg(fd, &m, 0);
 
+		if (n < 0 && errno == EAGAIN)
+			return;
 		f->has_lost_extras |= (m.msg_flags & MSG_CTRUNC) != 0;
+		if (f->before_output)
+			f->before_output(f->arg);
 		if (n <= 0) {
-			f->has_read_all = n == 0 || errno != EAGAIN;
-			f->is_reset |= n < 0 && errno != EAGAIN;
+			f->has_read_all = true;
+			f->is_reset |= n < 0;
 			return;
 		}
 		lane_send(f->lane, (struct lane_record){LANE_DATA, f->id, 0, buffer, (size_t)n});

@@ -13,13 +13,16 @@ struct socket_talk {
 	uint64_t turns; /* how often the job has written after it had got input */
 };
 
-/* The owner sets the first five fields, and leaves the others zeroed. */
+/* The owner sets the first seven fields, and leaves the others zeroed. */
 struct socket_flow {
 	struct lane *lane;
 	uint32_t id;
 	struct stand_in *stand_in;
 	struct socket_talk *talk;
 	const char *cgroup; /* of the job */
+	/* May be NULL. Runs after output or its end was read, and before that enters the lane. */
+	void (*before_output)(void *arg);
+	void *arg;
 
 	struct fifo input; /* that does not fit into the stand-in yet */
 	uint64_t given,

@@ -57,6 +57,7 @@ static struct {
 	int watch_fd;  /* inotify on the state file and the lent pipes */
 	int mounts_fd; /* the mount namespace of the job */
 	ev_io error_io, init_io, watch_io;
+	ev_timer events_taken;
 	uint32_t status;  /* wait status of the last change that init reported */
 	bool has_begun;   /* the program may have been executed */
 	bool own_fault;   /* see GuestStartResult */
@@ -71,6 +72,34 @@ static struct {
 	int untold_stop; /* a signal */
 	uint64_t stop_fence;
 } life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
+
+/* Returns true if there were any. */
+static bool read_events(struct carried *carried)
+{
+	struct inotify_event event; /* a watch on a file adds no name */
+	bool has_any = false;
+
+	while (read(life.watch_fd, &event, sizeof(event)) > 0) {
+		has_any = true;
+		carried_note_event(carried, &event);
+		if (event.mask & (IN_CLOSE | IN_Q_OVERFLOW))
+			lent_pipes_note_close();
+	}
+	return has_any;
+}
+
+/* One of them may concern the state file, which the loop's next turn reads. */
+static void take_events_early(struct carried *carried)
+{
+	if (ev_is_active(&life.watch_io) && read_events(carried))
+		ev_timer_start(event_loop, &life.events_taken);
+}
+
+static void on_events_taken(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	if (ev_is_active(&life.watch_io))
+		ev_feed_event(loop, &life.watch_io, EV_READ);
+}
 
 /* --------------------------------------------------------------------------------- start */
 
@@ -218,7 +247,7 @@ int guest_build_container(struct guest *g, struct err *e)
 	if (r >= 0)
 		r = open_state_watch(g, e);
 	lent_pipes_prepare(&g->copy, g->streams, life.watch_fd);
-	carried_prepare(g->carried, life.watch_fd);
+	carried_prepare(g->carried, life.watch_fd, take_events_early);
 	if (r >= 0 && g->copy.spec->home_names && g->assignment->relays_names)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
@@ -428,13 +457,8 @@ void guest_job_read_state(struct guest *g)
 static void on_state_file(struct ev_loop *loop, ev_io *w, int revents)
 {
 	struct guest *g = w->data;
-	struct inotify_event event; /* a watch on a file adds no name */
 
-	while (read(life.watch_fd, &event, sizeof(event)) > 0) {
-		carried_note_event(g->carried, &event);
-		if (event.mask & (IN_CLOSE | IN_Q_OVERFLOW))
-			lent_pipes_note_close();
-	}
+	(void)read_events(g->carried);
 	if (!job_copy_is_frozen(&g->copy))
 		guest_job_read_state(g);
 }
@@ -862,6 +886,7 @@ void guest_job_init(struct guest *g)
 	ev_io_init(&life.error_io, on_init_error, -1, 0);
 	ev_io_init(&life.init_io, on_init_exit, -1, 0);
 	ev_io_init(&life.watch_io, on_state_file, -1, 0);
+	ev_timer_init(&life.events_taken, on_events_taken, 0, 0);
 	ev_io_init(&life.delivery_io, on_delivered, -1, 0);
 	life.delivery_io.data = g;
 	life.error_io.data = life.init_io.data = life.watch_io.data = g;

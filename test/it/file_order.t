@@ -146,6 +146,35 @@ closes() {
 }
 try "a close frees its lock before a later message arrives" closes
 
+# The guest has woken for the first byte, and finds the rest with it. On the slow link, all that follows those is late.
+kept_lock() {
+	local point=/run/mosix-fail/guest.sockets-due gate=/run/lock/file-order-$$ job
+	on_exit "lab net n2 heal; lab sh n1 sh -c 'rm -f $gate.*'"
+	gives 'True away' <<-SH &
+		play --spread --on n2 <<-'PY'
+		a, b = socket.socketpair()
+		def work():
+		    begin("$gate.1"); b.send(b"?"); begin("$gate.2")
+		    lock.close(); b.send(bytes(60000)); mark("$gate.sent"); b.recv(1); b.send(where().encode())
+		lock = open("lock", "w"); fcntl.flock(lock, fcntl.LOCK_EX)
+		worker(work, [a]); b.close(); lock.close(); a.recv(2, socket.MSG_WAITALL); print(is_free("lock"))
+		a.recv(59999, socket.MSG_WAITALL); a.send(b"."); print(a.recv(9).decode()); os.wait()
+		PY
+	SH
+	job=$!
+	wait_for 30 lab sh n1 test -e "$gate.1.ready"
+	test_number guest/sockets-due pause n2
+	lab sh n1 touch "$gate.1.go"
+	wait_for 20 lab sh n2 test -e $point.reached
+	lab sh n1 touch "$gate.2.go"
+	wait_for 20 lab sh n1 test -e "$gate.sent"
+	lab net n2 rate 1mbit
+	lab sh n2 rm $point $point.reached
+	wait $job
+	lab net n2 heal
+}
+try "... also a lock that the worker has brought from home" kept_lock
+
 # The server's watch thread stands still, so only a barrier brings the recalls.
 changed_at_home() {
 	gives '644 False 600 True away' <<-'SH'

@@ -10,6 +10,7 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/cgroup.h"
@@ -46,6 +47,7 @@ struct carried {
 	struct daemon_connection *daemon;
 	struct lane *lane;
 	int inotify;
+	void (*take_events)(struct carried *c);
 	struct entry *entries;
 	size_t count;
 	uint32_t last_id;
@@ -93,6 +95,7 @@ static bool is_connection(const struct entry *e)
 
 static void on_ready(struct ev_loop *loop, ev_io *w, int revents)
 {
+	FAIL_POINT("guest/sockets-due");
 	((struct entry *)w->data)->is_due = true;
 }
 
@@ -104,6 +107,43 @@ static void drop(struct carried *c, struct entry *e)
 	DL_DELETE(c->entries, e);
 	c->count--;
 	free(e);
+}
+
+static bool is_closed(const struct carried *c, struct entry *e)
+{
+	if (!c->copy->init)
+		return true;
+	return e->public.mode == CARRIED_KEPT
+		       ? !e->watch
+		       : stand_in_look(&e->public.stand_in, &(size_t){0}) == STAND_IN_CLOSED;
+}
+
+/* Drops no connection. */
+static void tell_closes(struct carried *c)
+{
+	struct entry *e, *next;
+
+	DL_FOREACH_SAFE (c->entries, e, next) {
+		if (!is_connection(e) && is_closed(c, e)) {
+			lane_tell(c->lane, LANE_CLOSE, e->public.id, 0);
+			drop(c, e);
+		}
+	}
+}
+
+/*
+ * A port or a lock is free at home before anybody there hears more of the job. The job may have
+ * closed it just before the write that we have read, so we must look after the read.
+ */
+static void before_output(void *arg)
+{
+	struct carried *c = arg;
+	const struct entry *kept;
+
+	DL_SEARCH_SCALAR(c->entries, kept, public.mode, CARRIED_KEPT);
+	if (kept)
+		c->take_events(c);
+	tell_closes(c);
 }
 
 static int make_blank(const struct carried *c, struct entry *e)
@@ -154,7 +194,11 @@ int carried_add(struct carried *c, const struct carried_entry *model,
 						      .id = model->id,
 						      .stand_in = s,
 						      .talk = &c->talk,
-						      .cgroup = c->copy->cgroup};
+						      .cgroup = c->copy->cgroup,
+						      .arg = c};
+	/* Standard output rather precedes the end of a lock, as in a pipe. */
+	if (model->mode == CARRIED_OWN)
+		e->public.flow.before_output = before_output;
 	look_soon(c);
 	return fd;
 }
@@ -219,30 +263,16 @@ void carried_note_event(struct carried *c, const struct inotify_event *event)
 
 /* ------------------------------------------------------------------------------- serving */
 
-static bool is_closed(const struct carried *c, struct entry *e)
-{
-	if (!c->copy->init)
-		return true;
-	return e->public.mode == CARRIED_KEPT
-		       ? !e->watch
-		       : stand_in_look(&e->public.stand_in, &(size_t){0}) == STAND_IN_CLOSED;
-}
-
-/* A port is free at home before anybody there hears more of the job. */
 static void serve_entries(struct carried *c, enum flow_pace pace)
 {
 	struct entry *e, *next;
 
-	DL_FOREACH_SAFE (c->entries, e, next) {
-		if (!is_connection(e) && is_closed(c, e)) {
-			lane_tell(c->lane, LANE_CLOSE, e->public.id, 0);
-			drop(c, e);
-		}
-	}
-	DL_FOREACH_SAFE (c->entries, e, next) {
+	tell_closes(c);
+	for (e = c->entries; e; e = next) {
 		const bool is_due = is_connection(e) && (e->is_due || pace != FLOW_AS_USUAL);
 		const bool is_open = !is_due || socket_flow_serve(&e->public.flow, pace);
 
+		next = e->next; /* only now, because before_output() drops entries */
 		e->is_due = false;
 		if (e->public.stand_in.fd < 0)
 			ev_io_stop(event_loop, &e->io);
@@ -514,9 +544,10 @@ void carried_give_up(struct carried *c)
 
 /* -------------------------------------------------------------------------------- set-up */
 
-void carried_prepare(struct carried *c, int inotify)
+void carried_prepare(struct carried *c, int inotify, void (*take_events)(struct carried *c))
 {
 	c->inotify = inotify;
+	c->take_events = take_events;
 }
 
 struct carried *carried_new(const struct job_copy *copy, struct daemon_connection *daemon,

@@ -37,8 +37,11 @@ struct carried_entry {
 
 struct carried *carried_new(const struct job_copy *copy, struct daemon_connection *daemon,
 			    struct lane *lane);
-/* Borrows @inotify. Pass each of its events to the second function. */
-void carried_prepare(struct carried *c, int inotify);
+/*
+ * Borrows @inotify. Pass each of its events to the second function. @take_events must do that at
+ * once for all that wait, and call nothing else here.
+ */
+void carried_prepare(struct carried *c, int inotify, void (*take_events)(struct carried *c));
 void carried_note_event(struct carried *c, const struct inotify_event *event);
 
 uint32_t carried_new_id(struct carried *c);
