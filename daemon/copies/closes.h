@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Holds all that a guest says until the file servers know of its job's earlier closes. Otherwise
- * whoever hears from the job could find a lock that it has given up
+ * Holds all that a guest says until the file servers have its job's earlier closes and writes.
+ * Otherwise whoever hears from the job could find a lock that it has given up, or a file's old size
  * (mfsfuse/client/dispatch/closes.h).
  */
 #ifndef MOSIX_DAEMON_COPIES_CLOSES_H

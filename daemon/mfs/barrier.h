@@ -25,7 +25,7 @@ typedef void mfs_barrier_fn(struct mosixd *d, uint64_t a, uint64_t b);
 bool mfs_barrier(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 /* The same, and also for the changes that other machines have made on NFS. That takes longer. */
 bool mfs_barrier_polling(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
-/* The opposite way: mosix-mfs replies when the servers know of the closes of job @a. */
+/* The opposite way: mosix-mfs replies when the servers have the closes and writes of job @a. */
 bool mfs_barrier_for_closes(struct mosixd *d, mfs_barrier_fn *fn, uint64_t a, uint64_t b);
 
 /* For mfs.c: handles a reply. */
