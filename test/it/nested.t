@@ -94,6 +94,17 @@ stays_then_moves() {
 }
 try "it moves again only when its children have ended" stays_then_moves
 
+# Three processes leave another family meanwhile.
+locked() {
+	gives $'stays\nleaves' <<-'SH'
+		program far <<<'TOP=$$; come-home; : >$1.ready; await go; for i in $2; do (part; : >$1.left); done'
+		job=$(spread 'far locked 1' -d 2>/dev/null); await locked.ready; mosixctl lock "$job" >/dev/null
+		: >go; spread 'far other "1 2 3"'; [ -e locked.left ] || echo stays
+		mosixctl unlock "$job" >/dev/null; mosixctl wait "$job" >/dev/null; [ ! -e locked.left ] || echo leaves
+	SH
+}
+try "no process leaves it while the parent job is locked" locked
+
 saved() {
 	gives $'3\naway 5 6\naway 5 6' <<-'SH'
 		program far3 <<<': >ready; until [ -e go ]; do sleep 0.2; done; where; exit 5'

@@ -266,6 +266,14 @@ void job_start(struct client *c, Mosix__JobStart *m, int *bundle)
 		deputy_refuse(c, 0, e.text);
 }
 
+/* A child that spreads in turn obeys the lock of its parent job too. */
+static bool is_locked(const struct job *host)
+{
+	const struct job *root = jobs_find(host->d, host->spec->parent);
+
+	return host->spec->lock || (root && root->spec->lock);
+}
+
 void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 {
 	const struct job *parent = jobs_find(d, root);
@@ -275,7 +283,7 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m)
 	struct err e;
 
 	if (!parent || parent->life.is_killed || job_is_frozen(parent, JOB_HELD) ||
-	    family_save_is_closed(m->spec->parent) || parent->spec->lock || d->admin.stay ||
+	    family_save_is_closed(m->spec->parent) || is_locked(parent) || d->admin.stay ||
 	    private_mounts_find(parent->spec, &e) || jobs_check_room(d, m->spec->uid, &e) < 0 ||
 	    job_pids_choose(m, &e) < 0 || job_set_number(d, m->spec, &e) < 0 ||
 	    job_choose_node(d, m, &n, &dec, &e) < 0 || n->self)
