@@ -312,6 +312,20 @@ siblings() {
 }
 try "a worker listens for its sibling, and its port is free when it has closed it" siblings
 
+long_path() { # PLACE PATH
+	gives "away b'hello'" <<-SH
+		play <<-'PY'
+		os.mkdir("dir"); server = socket.create_server("dir/socket", family=socket.AF_UNIX)
+		def ask():
+		    place, s = os.open("$1", os.O_PATH), socket.socket(socket.AF_UNIX)
+		    s.connect(f"$2"); print(where(), s.recv(9))
+		worker(ask, [server]); threading.Thread(target=lambda: server.accept()[0].send(b"hello"), daemon=True).start(); os.wait()
+		PY
+	SH
+}
+try "it connects to a unix socket through a descriptor of its directory" long_path dir '/proc/self/fd/{place}/socket'
+! campaign || try "or of the socket's file" long_path dir/socket '/proc/{os.getpid()}/fd/{place}'
+
 other_users() {
 	local name
 	lab sh n1 rm -f /tmp/carried.{ready,socket}

@@ -36,6 +36,7 @@
 #include "common/time_budget.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tether/directory_locks.h"
+#include "job/guest/tether/fd_paths.h"
 #include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/watched_disks.h"
@@ -77,11 +78,36 @@ __attribute__((format(printf, 2, 3))) static void pull(struct trial *t, const ch
 
 /* ------------------------------------------------------------------------------- sockets */
 
+/* Names a unix socket by its directory, instead of a descriptor's @link and the @rest of a path. */
+static bool spell_out(struct lane_call *to, const char *link, const char *rest)
+{
+	const ssize_t len = readlink(link, to->directory, sizeof(to->directory) - strlen(rest) - 2);
+	char *name;
+
+	if (len <= 0 || *to->directory != '/')
+		return false;
+	memcpy(to->directory + len, rest, strlen(rest) + 1);
+	name = strrchr(to->directory, '/') + 1;
+	if (!*name || strlen(name) >= sizeof(to->address.local.sun_path))
+		return false;
+	to->address = (struct socket_name){sizeof(to->address.local), .local.sun_family = AF_UNIX};
+	memcpy(to->address.local.sun_path, name, strlen(name));
+	*name = '\0';
+	return true;
+}
+
 /* Follows pull(), and spares the job that if its deputy can make the call. */
 static void carry(struct trial *t)
 {
+	const char *path = t->address.text + offsetof(struct sockaddr_un, sun_path);
+	struct proc_path link;
+
 	if (t->is_carriable)
 		socket_request_complete(t->socket, t->copy, t->call, &t->address, t->address_len);
+	/* The deputy has other descriptors, and a socket keeps the name to which it is bound. */
+	if (t->address.any.sa_family == AF_UNIX && fd_path_take(t->call->tid, &path, &link) &&
+	    (t->call->number != SYS_connect || !spell_out(&t->socket->call, link.s, path)))
+		return;
 	if (t->socket->inode)
 		t->verdict->kind = VERDICT_SOCKET;
 }
@@ -191,15 +217,16 @@ static int look_up(void *arg)
 static bool find_file(const struct trial *t, int dir, const char *name, mode_t type,
 		      struct stat *ret)
 {
-	const struct proc_path start = dir == AT_FDCWD ? proc_path(t->call->tid, "cwd")
-						       : proc_path(t->call->tid, "fd/%d", dir);
+	struct proc_path start = dir == AT_FDCWD ? proc_path(t->call->tid, "cwd")
+						 : proc_path(t->call->tid, "fd/%d", dir);
+	const bool has_start = fd_path_take(t->call->tid, &name, &start) || *name != '/';
 	_cleanup_fd_ int root = open(proc_path(t->call->tid, "root").s, O_PATH | O_CLOEXEC);
 	struct lookup l = {.root = root};
-	const ssize_t len = *name == '/' ? 0 : readlink(start.s, l.path, PATH_MAX);
+	const ssize_t len = has_start ? readlink(start.s, l.path, PATH_MAX) : 0;
 
 	if (root < 0 || len < 0)
 		return false;
-	snprintf(l.path + len, sizeof(l.path) - (size_t)len, "/%s", name);
+	snprintf(l.path + len, sizeof(l.path) - (size_t)len, "%s%s", *name ? "/" : "", name);
 	if (file_reader_as_user(look_up, &l) < 0)
 		return false;
 	*ret = l.st;
