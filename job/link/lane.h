@@ -49,8 +49,7 @@ enum lane_kind {
 	LANE_ACCEPT,  /* at the listener with the id @value */
 	LANE_ADOPT,   /* @id now names the deputy's descriptor @value; the body is its mode, a u8 */
 	LANE_LISTEN,  /* with the backlog @value */
-	LANE_FORWARD, /* a struct lane_forward; the result is 0, or -EAGAIN if the rest would wait
-		       */
+	LANE_FORWARD, /* a struct lane_forward; the result is an enum lane_forwarded */
 	LANE_HATCH,   /* gives a socket through which a guest at home can pass descriptors */
 	LANE_GIFT,    /* take the next one from there */
 	LANE_SYNC,    /* close that socket; the result shows that all earlier records have acted */
@@ -88,6 +87,13 @@ struct lane_call {
 struct lane_forward {
 	uint64_t number;
 	uint64_t args[3]; /* after the descriptor */
+};
+
+enum lane_forwarded {
+	LANE_FORWARDED_DONE,
+	LANE_FORWARDED_WAITS,          /* the call would wait, and has done nothing */
+	LANE_FORWARDED_WAITS_FOR_ROOM, /* the rest of a write would wait, and may come in pieces */
+	LANE_FORWARDED_BROKEN_PIPE,    /* done; unlike a socket, it signals even after some bytes */
 };
 
 struct lane_record {

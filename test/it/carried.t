@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the descriptors that a deputy holds for its job (doc/carried.md). sockets.t compares what programs see of sockets.
 # everyday: a worker leaves beside inherited files and comes home to use one; sockets survive crashes; other users; a checkpoint
-# campaign: each kind of use; a cut link; a dead node; older nodes; many sockets
+# campaign: each kind of use; further calls that the deputy makes; a cut link; a dead node; older nodes; many sockets
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -114,6 +114,39 @@ stuck_waiting() {
 	)" '700000 away.True 13$'
 }
 try "such a call waits for room, and for signals" stuck_waiting
+
+# forwards WANTED: plays the Python on standard input, in which "pinned" starts a worker that cannot come home
+forwards() {
+	assert_eq "$(script <<-SH | grep -v '^mosix-run: .*cannot move'
+		play <<-'PY'
+		def pinned(work, closes=()): worker(lambda: (open("/proc/thread-self/stat"), work()), closes)
+		$(cat)
+		PY
+	SH
+	)" "$1"
+}
+
+stuck_fifo() { # BYTES-READ RESULT
+	forwards "True $2" <<-PY
+		import signal
+		os.mkfifo("fifo"); big = os.urandom(16 << 20)
+		if not os.fork(): print(open("fifo", "rb").read($1) == big[:$1], end=" "); os._exit(0)
+		w = os.open("fifo", os.O_WRONLY)
+		pinned(lambda: (signal.signal(signal.SIGPIPE, signal.SIG_DFL), os.write(w, big))); print(max(os.wait()[1], os.wait()[1]))
+	PY
+}
+! campaign || try "it writes 16 MiB to a named pipe" stuck_fifo '16 << 20' 0
+! campaign || try "and gets SIGPIPE if the reader leaves meanwhile" stuck_fifo 5000 13
+
+stuck_dialogue() {
+	forwards '400 away' <<-'PY'
+		a, b = socket.socketpair()
+		pinned(lambda: print(sum(b.send(b"?") * len(b.recv(1)) for _ in range(400)), where()))
+		for _ in range(400): a.recv(1); sum(range(500000)); a.send(b"!")
+		os.wait()
+	PY
+}
+! campaign || try "it soon gets the input for which it waits" stuck_dialogue
 
 spare_terminal() {
 	gives $'away\nhome' <<-'SH'

@@ -29,27 +29,38 @@ static bool is_ready(int fd, short event)
 	return ready;
 }
 
-/* Returns as a system call does. @into has room for what the call reads. */
-static int64_t call(int fd, const struct lane_forward *f, const struct fifo *data, void *into)
+/* A pipe that is ready takes PIPE_BUF bytes without a wait. */
+static int64_t write_pipe(int fd, const struct fifo *data)
 {
-	struct stat st;
+	size_t done = 0;
+	ssize_t n = 0;
 
-	if (fstat(fd, &st) < 0)
-		return -1;
+	while (n >= 0 && done < data->len) {
+		n = is_ready(fd, POLLOUT)
+			    ? write(fd, fifo_data(data) + done, MIN(data->len - done, PIPE_BUF))
+			    : -1;
+		done += (size_t)MAX(n, 0);
+	}
+	return done ? (int64_t)done : n;
+}
+
+/* Returns as a system call does. @into has room for what the call reads. */
+static int64_t call(int fd, mode_t mode, const struct lane_forward *f, const struct fifo *data,
+		    void *into)
+{
 	switch (f->number) {
 	case SYS_write:
 	case SYS_writev:
 	case SYS_sendto:
-		if (S_ISSOCK(st.st_mode) || f->number == SYS_sendto)
+		if (S_ISSOCK(mode) || f->number == SYS_sendto)
 			return send(fd, fifo_data(data), data->len,
 				    flags_of(f) | MSG_DONTWAIT | MSG_NOSIGNAL);
-		return is_ready(fd, POLLOUT)
-			       ? write(fd, fifo_data(data),
-				       S_ISFIFO(st.st_mode) ? MIN(data->len, PIPE_BUF) : data->len)
-			       : -1;
+		if (S_ISFIFO(mode))
+			return write_pipe(fd, data);
+		return is_ready(fd, POLLOUT) ? write(fd, fifo_data(data), data->len) : -1;
 	case SYS_read:
 	case SYS_recvfrom:
-		if (S_ISSOCK(st.st_mode) || f->number == SYS_recvfrom)
+		if (S_ISSOCK(mode) || f->number == SYS_recvfrom)
 			return recv(fd, into, f->args[1], flags_of(f) | MSG_DONTWAIT);
 		return is_ready(fd, POLLIN) ? read(fd, into, f->args[1]) : -1;
 	case SYS_pwrite64:
@@ -57,8 +68,7 @@ static int64_t call(int fd, const struct lane_forward *f, const struct fifo *dat
 	case SYS_pread64:
 		return pread(fd, into, f->args[1], (off_t)f->args[2]);
 	case SYS_fstat:
-		memcpy(into, &st, sizeof(st));
-		return 0;
+		return fstat(fd, into);
 	case SYS_flock:
 		return flock(fd, (int)f->args[0] | LOCK_NB);
 	case SYS_lseek:
@@ -80,14 +90,29 @@ static bool may_wait(int fd, const struct lane_forward *f)
 	       !(fcntl(fd, F_GETFL) & O_NONBLOCK);
 }
 
+static enum lane_forwarded judge(int fd, mode_t mode, const struct lane_forward *f, int64_t result,
+				 size_t payload_bytes)
+{
+	const bool is_message =
+		S_ISSOCK(mode) && socket_get_int(fd, SOL_SOCKET, SO_TYPE) != SOCK_STREAM;
+
+	if (result == -EPIPE && S_ISFIFO(mode))
+		return LANE_FORWARDED_BROKEN_PIPE;
+	if ((result != -EAGAIN && (result <= 0 || (size_t)result >= payload_bytes)) ||
+	    !may_wait(fd, f))
+		return LANE_FORWARDED_DONE;
+	return payload_bytes && !is_message ? LANE_FORWARDED_WAITS_FOR_ROOM : LANE_FORWARDED_WAITS;
+}
+
 int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 		   struct fifo *payload)
 {
 	_cleanup_free_ void *into = NULL;
 	struct lane_forward f = {0};
 	size_t room = 0;
+	enum lane_forwarded outcome;
+	struct stat st = {0};
 	int64_t result;
-	bool waits;
 
 	memcpy(&f, record->data, MIN(record->len, sizeof(f)));
 	if (f.number == SYS_read || f.number == SYS_pread64 || f.number == SYS_recvfrom)
@@ -97,17 +122,16 @@ int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 	into = malloc(room + sizeof(struct stat));
 	if (!into)
 		return -ENOMEM;
-	result = call(fd, &f, payload, into);
+	result = fstat(fd, &st) < 0 ? -1 : call(fd, st.st_mode, &f, payload, into);
 	if (result < 0)
 		result = -errno;
-	waits = (result == -EAGAIN || (result > 0 && (size_t)result < payload->len)) &&
-		may_wait(fd, &f);
+	outcome = judge(fd, st.st_mode, &f, result, payload->len);
 	fifo_clear(payload);
 	lane_send_payload(lane, &result, sizeof(result));
 	if (result >= 0)
 		lane_send_payload(lane, into,
 				  f.number == SYS_fstat ? sizeof(struct stat)
 							: MIN(room, (size_t)result));
-	lane_tell(lane, LANE_RESULT, record->id, waits ? -EAGAIN : 0);
+	lane_tell(lane, LANE_RESULT, record->id, outcome);
 	return 0;
 }

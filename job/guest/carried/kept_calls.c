@@ -24,6 +24,10 @@
 
 #define COPY_MS 5000
 #define PAUSE_SECONDS 0.2
+/* No event says that a call would no longer wait, so we ask again after a part of its wait. */
+#define RETRY_SHARE 8
+#define RETRY_FIRST_SECONDS 0.001
+#define RETRY_LAST_SECONDS 0.25
 
 static const struct shape {
 	uint16_t number;
@@ -36,26 +40,30 @@ static const struct shape {
 	{SYS_flock, NO_DATA},
 };
 
-struct output {
-	size_t len;
-	uint8_t bytes[LANE_PAYLOAD_MAX];
-};
-
 struct errand {
 	struct carried *carried;
 	struct held_call what;
 	ino_t namespace;
 	enum kept_call_state state;
-	struct output *output; /* shared with the child that fills it */
-	ev_tstamp answered_at;
-	int64_t result;
-	size_t written;     /* by earlier tries */
+	enum lane_forwarded outcome; /* of the last try */
+	int64_t result;              /* likewise */
+	ev_tstamp progressed_at, retries_at;
+	struct fifo output; /* all that it is to write */
+	size_t written;
 	struct fifo answer; /* what it has read */
 	struct errand *prev, *next;
 };
 
+/* This is shared with the child that fills it. */
+struct output {
+	const struct errand *errand;
+	size_t len;
+	uint8_t bytes[LANE_PAYLOAD_MAX];
+};
+
 static struct errand *errands;
 static ev_tstamp paused_until;
+static ev_timer retry;
 
 static const struct shape *shape_of(const struct held_call *call)
 {
@@ -76,14 +84,14 @@ bool kept_call_can_be_made(const struct held_call *call)
 }
 
 /* This and the next run in a child, because the job's memory may block. */
-static int copy_out(void *errand)
+static int copy_out(void *output)
 {
-	const struct errand *e = errand;
+	struct output *o = output;
+	const struct errand *e = o->errand;
 	const bool is_vector = e->what.number == SYS_writev;
 	const size_t count = is_vector ? (uint32_t)e->what.args[2] : 1;
 	const int memory = held_call_open_memory(&e->what, e->namespace);
 	uint64_t part[] = {e->what.args[1], e->what.args[2]}; /* as in a struct iovec */
-	struct output *o = e->output;
 
 	if (memory < 0 || count > IOV_MAX)
 		return -EINVAL;
@@ -108,22 +116,62 @@ static int copy_in(void *errand)
 			      MIN(e->answer.len, room), e->what.args[1]);
 }
 
+/* Appends what the call is to write. Returns false if that cannot be read. */
+static bool read_output(const struct errand *e, struct fifo *into)
+{
+	const struct shape *s = shape_of(&e->what);
+	struct output *o;
+	bool is_read;
+
+	if (s->data != WRITES && s->data != WRITES_VECTOR)
+		return true;
+	o = mmap(NULL, sizeof(*o), PROT_READ | PROT_WRITE,
+		 /* cppcheck-suppress invalidFunctionArg ; there is no file */
+		 MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	if (o == MAP_FAILED)
+		return false;
+	o->errand = e;
+	is_read = child_call("mosix-copy", copy_out, o, COPY_MS) == 0 &&
+		  fifo_put(into, o->bytes, o->len, LANE_PAYLOAD_MAX) == 0;
+	munmap(o, sizeof(*o));
+	return is_read;
+}
+
+static size_t next_piece_bytes(const struct errand *e)
+{
+	const bool is_stream = e->written || e->outcome == LANE_FORWARDED_WAITS_FOR_ROOM;
+
+	return MIN(e->output.len - e->written, is_stream ? LANE_OUTPUT_WINDOW : LANE_PAYLOAD_MAX);
+}
+
 static void on_result(void *errand, uint32_t id, int32_t value, const struct socket_facts *unused)
 {
+	const ev_tstamp now = ev_now(event_loop);
 	struct errand *e = errand;
+	const size_t sent = next_piece_bytes(e);
+	bool has_more;
 
 	fifo_clear(&e->answer);
-	e->answered_at = ev_now(event_loop);
 	e->answer = carried_take_payload(e->carried);
-	e->state = KEPT_CALL_UNMADE;
-	if (e->answer.len < sizeof(e->result))
-		return;
-	memcpy(&e->result, e->answer.buf + e->answer.head, sizeof(e->result));
-	fifo_drop(&e->answer, sizeof(e->result));
-	if (value == 0)
-		e->state = KEPT_CALL_DONE;
-	else if (e->result > 0)
-		e->written += (size_t)MIN(e->result, LANE_PAYLOAD_MAX);
+	e->result = -EIO;
+	if (e->answer.len >= sizeof(e->result)) {
+		memcpy(&e->result, e->answer.buf + e->answer.head, sizeof(e->result));
+		fifo_drop(&e->answer, sizeof(e->result));
+	}
+	e->outcome = (enum lane_forwarded)value;
+	e->retries_at = now;
+	if (sent && e->result > 0) {
+		e->written += MIN((size_t)e->result, sent);
+		e->progressed_at = now;
+	} else {
+		e->retries_at += MIN(RETRY_FIRST_SECONDS + (now - e->progressed_at) / RETRY_SHARE,
+				     RETRY_LAST_SECONDS);
+	}
+	has_more = e->result == (int64_t)sent && e->written < e->output.len;
+	e->state =
+		has_more || value == LANE_FORWARDED_WAITS || value == LANE_FORWARDED_WAITS_FOR_ROOM
+			? KEPT_CALL_UNMADE
+			: KEPT_CALL_DONE;
 }
 
 static const struct carried_entry *find_entry(const struct errand *e)
@@ -147,22 +195,17 @@ static void ask(struct errand *e, const struct shape *s)
 	const struct lane_forward f = {s->number, {a[1], a[2], a[3]}};
 	const struct carried_entry *entry = find_entry(e);
 
-	e->output = mmap(NULL, sizeof(*e->output), PROT_READ | PROT_WRITE,
-			 /* cppcheck-suppress invalidFunctionArg ; there is no file */
-			 MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-	if (e->output == MAP_FAILED)
+	e->retries_at = ev_now(event_loop) + RETRY_LAST_SECONDS;
+	if (!entry && e->written)
+		e->state = KEPT_CALL_DONE; /* another thread has closed it */
+	if (!entry || (!e->output.len && !read_output(e, &e->output)))
 		return;
-	if (entry && ((s->data != WRITES && s->data != WRITES_VECTOR) ||
-		      child_call("mosix-copy", copy_out, e, COPY_MS) == 0)) {
-		e->state = KEPT_CALL_ASKED;
-		e->written = MIN(e->written, e->output->len);
-		carried_send_payload(e->carried, e->output->bytes + e->written,
-				     e->output->len - e->written);
-		carried_ask(e->carried,
-			    (struct lane_record){LANE_FORWARD, entry->id, 0, &f, sizeof(f)},
-			    on_result, e);
-	}
-	munmap(e->output, sizeof(*e->output));
+	e->state = KEPT_CALL_ASKED;
+	if (e->output.len)
+		carried_send_payload(e->carried, fifo_data(&e->output) + e->written,
+				     next_piece_bytes(e));
+	carried_ask(e->carried, (struct lane_record){LANE_FORWARD, entry->id, 0, &f, sizeof(f)},
+		    on_result, e);
 }
 
 static struct errand *find(const struct held_call *call)
@@ -183,6 +226,7 @@ bool kept_call_is_begun(const struct held_call *call)
 static void forget(struct errand *e)
 {
 	DL_DELETE(errands, e);
+	fifo_clear(&e->output);
 	fifo_clear(&e->answer);
 	free(e);
 }
@@ -223,14 +267,33 @@ static bool has_signal(pid_t tid)
 
 static int64_t conclude(struct errand *e, const struct shape *s)
 {
-	if (e->written)
-		return (int64_t)e->written + MIN(MAX(e->result, 0), LANE_PAYLOAD_MAX);
-	if (e->result == -EPIPE && (s->number != SYS_sendto || !(e->what.args[3] & MSG_NOSIGNAL)) &&
+	const bool is_quiet =
+		e->written || (s->number == SYS_sendto && e->what.args[3] & MSG_NOSIGNAL);
+
+	if ((e->outcome == LANE_FORWARDED_BROKEN_PIPE || (e->result == -EPIPE && !is_quiet)) &&
 	    tasks_namespace(e->what.tid, "pid") == e->namespace)
 		(void)syscall(SYS_tkill, e->what.tid, SIGPIPE);
+	if (e->written)
+		return (int64_t)e->written;
 	if (s->data >= READS && e->answer.len && child_call("mosix-copy", copy_in, e, COPY_MS) < 0)
 		return -EFAULT;
 	return e->result;
+}
+
+/* The loop advances all calls before it waits again. */
+static void on_retry(struct ev_loop *loop, ev_timer *w, int revents)
+{
+}
+
+static void wake_at(ev_tstamp time)
+{
+	const ev_tstamp seconds = time - ev_now(event_loop);
+
+	if (ev_is_active(&retry) && ev_timer_remaining(event_loop, &retry) <= seconds)
+		return;
+	ev_timer_stop(event_loop, &retry);
+	ev_timer_init(&retry, on_retry, seconds, 0);
+	ev_timer_start(event_loop, &retry);
 }
 
 enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy *copy,
@@ -238,7 +301,6 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 {
 	const struct shape *s = shape_of(call);
 	struct errand *e = find(call);
-	enum kept_call_state state;
 
 	if (!s)
 		return KEPT_CALL_UNMADE;
@@ -247,27 +309,25 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 		if (must_pause() || !(e = malloc(sizeof(*e))))
 			return KEPT_CALL_ASKED;
 		*e = (struct errand){c, *call, tasks_namespace(copy->init, "pid"),
-				     .state = KEPT_CALL_UNMADE};
+				     .state = KEPT_CALL_UNMADE,
+				     .progressed_at = ev_now(event_loop)};
 		DL_APPEND(errands, e);
 		ask(e, s);
 	}
 	if (e->state == KEPT_CALL_UNMADE && has_signal(call->tid)) {
 		e->state = KEPT_CALL_DONE;
 		e->result = -FAR_AGAIN;
-	} else if (e->state == KEPT_CALL_UNMADE && e->written) {
-		if (must_pause() ||
-		    ev_now(event_loop) < e->answered_at + (e->result > 0 ? 0 : PAUSE_SECONDS))
-			return KEPT_CALL_ASKED;
-		e->result = 0;
-		e->state = KEPT_CALL_DONE; /* if the rest cannot be sent */
+	} else if (e->state == KEPT_CALL_UNMADE && ev_now(event_loop) < e->retries_at) {
+		wake_at(e->retries_at);
+		return e->written ? KEPT_CALL_ASKED : KEPT_CALL_UNMADE;
+	} else if (e->state == KEPT_CALL_UNMADE && !must_pause()) {
 		ask(e, s);
 	}
-	state = e->state;
-	if (state == KEPT_CALL_DONE)
-		*ret_result = conclude(e, s);
-	if (state != KEPT_CALL_ASKED)
-		forget(e);
-	return state;
+	if (e->state != KEPT_CALL_DONE)
+		return KEPT_CALL_ASKED;
+	*ret_result = conclude(e, s);
+	forget(e);
+	return KEPT_CALL_DONE;
 }
 
 bool kept_calls_let_go(void)

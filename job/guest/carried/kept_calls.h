@@ -16,11 +16,13 @@ bool kept_call_can_be_made(const struct held_call *call);
 bool kept_call_is_begun(const struct held_call *call);
 
 enum kept_call_state {
-	KEPT_CALL_ASKED, /* call the function again later */
+	KEPT_CALL_ASKED,
 	KEPT_CALL_DONE,
-	KEPT_CALL_UNMADE, /* it would wait, or cannot be sent */
+	KEPT_CALL_UNMADE, /* it would wait, or cannot be sent; the job could still make it at home
+			   */
 };
 
+/* Call it each time before the loop waits, until the call is done. */
 enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy *copy,
 				       const struct held_call *call, int64_t *ret_result);
 /* False while a thread has yet to get its result. New calls then pause for a moment. */

@@ -736,8 +736,8 @@ static void advance_kept(struct tether *t, struct call *c)
 
 	if (state == KEPT_CALL_DONE)
 		(void)answer(t, c, result, 0);
-	else if (state == KEPT_CALL_UNMADE)
-		c->verdict.kind = VERDICT_PULL;
+	else if (state == KEPT_CALL_UNMADE && ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
+		ask_for_pull(t, c);
 }
 
 static void advance_sockets(struct tether *t)
