@@ -148,6 +148,31 @@ stuck_dialogue() {
 }
 ! campaign || try "it soon gets the input for which it waits" stuck_dialogue
 
+# The fail point keeps the signal pending until a freeze has interrupted the write.
+jumps_out() { # MILLISECONDS MOVE FURTHER-DEED RESULT
+	on_exit 'lab sh n2 rm -rf /run/mosix-fail'
+	test_number kept/result-ms "$1" n2
+	lab sh n2 sh -c 'echo error >/run/mosix-fail/kept.signal'
+	assert_match "$(script <<-SH
+		cat >jump.pl <<-'PL'
+		use POSIX; sigaction SIGUSR1, POSIX::SigAction->new(sub { die }); \$text = "a" x 300000;
+		system ": >ready; await go";
+		for (1, 2) { eval { POSIX::write 5, \$text, 300000 }; select undef, undef, undef, 0.02 until -e "on"; $3 }
+		exec "where";
+		PL
+		mkfifo fifo; spread bash -c 'exec 5<>fifo; far "exec perl jump.pl"; :' & exec 6<fifo
+		await ready; job=\$(last); mosixctl lock \$job >/dev/null; : >go; head -c 1 <&6 >/dev/null
+		mosixctl kill -USR1 \$job >/dev/null; mosixctl unlock \$job >/dev/null
+		move() { mosixctl migrate \$job n1 >/dev/null; }; $2 || echo "wrong outcome of the move"
+		: >on; tr -cd b <&6 | wc -c; wait
+	SH
+	)" "$4"
+	lab sh n2 rm -rf /run/mosix-fail
+}
+! campaign || try "it can move after a signal handler has jumped out of such a call" \
+	jumps_out 500 'move || move || move' last 'has not returned.*home.0$'
+! campaign || try "and its next write is not taken for that one" jumps_out 600000 '! move' '$text =~ tr/a/b/' '300000$'
+
 spare_terminal() {
 	gives $'away\nhome' <<-'SH'
 		cat >kernel.py <<-'PY'

@@ -16,6 +16,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/child.h"
@@ -24,6 +25,7 @@
 
 #define COPY_MS 5000
 #define PAUSE_SECONDS 0.2
+#define RESULT_MS 5000 /* for which a move waits until an interrupted call starts again */
 /* No event says that a call would no longer wait, so we ask again after a part of its wait. */
 #define RETRY_SHARE 8
 #define RETRY_FIRST_SECONDS 0.001
@@ -48,6 +50,8 @@ struct errand {
 	enum lane_forwarded outcome; /* of the last try */
 	int64_t result;              /* likewise */
 	ev_tstamp progressed_at, retries_at;
+	ev_tstamp seen_at;  /* its thread was still in the call */
+	bool is_resumed;    /* its output has not been compared since */
 	struct fifo output; /* all that it is to write */
 	size_t written;
 	struct fifo answer; /* what it has read */
@@ -218,9 +222,23 @@ static struct errand *find(const struct held_call *call)
 	return e;
 }
 
-bool kept_call_is_begun(const struct held_call *call)
+bool kept_call_resume(const struct held_call *call)
 {
-	return find(call);
+	struct errand *e = find(call);
+
+	if (e)
+		e->is_resumed = true;
+	return e;
+}
+
+/* After a jump out of a signal handler, a new write may have the same arguments. */
+static bool has_other_output(const struct errand *e)
+{
+	_cleanup_(fifo_clear) struct fifo now = {0};
+
+	return e->output.len && read_output(e, &now) &&
+	       (now.len != e->output.len ||
+		memcmp(fifo_data(&now), fifo_data(&e->output), now.len) != 0);
 }
 
 static void forget(struct errand *e)
@@ -257,7 +275,7 @@ static bool has_signal(pid_t tid)
 	_cleanup_free_ char *status = NULL;
 	uint64_t pending;
 
-	if (proc_read(tid, "status", &status) < 0)
+	if (FAIL_POINT("kept/signal") < 0 || proc_read(tid, "status", &status) < 0)
 		return false;
 	pending = number_after(status, "\nSigPnd:", 16);
 	if (number_after(status, "\nTgid:", 10) == (uint64_t)tid)
@@ -304,6 +322,11 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 
 	if (!s)
 		return KEPT_CALL_UNMADE;
+	if (e && e->is_resumed && e->state != KEPT_CALL_ASKED) {
+		e->is_resumed = false;
+		if (has_other_output(e))
+			forget(steal_ptr(e));
+	}
 	if (!e) {
 		forget_abandoned(false);
 		if (must_pause() || !(e = malloc(sizeof(*e))))
@@ -314,6 +337,7 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 		DL_APPEND(errands, e);
 		ask(e, s);
 	}
+	e->seen_at = ev_now(event_loop);
 	if (e->state == KEPT_CALL_UNMADE && has_signal(call->tid)) {
 		e->state = KEPT_CALL_DONE;
 		e->result = -FAR_AGAIN;
@@ -330,9 +354,30 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 	return KEPT_CALL_DONE;
 }
 
-bool kept_calls_let_go(void)
+/* Nothing tells a slow signal handler from one that has jumped out, so the user is told. */
+static void forget_if_left(struct errand *e, struct daemon_connection *daemon)
 {
+	struct held_call now;
+
+	if (held_call_of(e->what.tid, &now) && !memcmp(&now, &e->what, sizeof(now)))
+		e->seen_at = ev_time();
+	if (e->state == KEPT_CALL_ASKED ||
+	    ev_time() < e->seen_at + TEST_NUMBER("kept/result-ms", RESULT_MS) / 1000.0)
+		return;
+	daemon_tell_user(
+		daemon,
+		"a signal handler has not returned to a call that the deputy has made on an "
+		"inherited descriptor; if it still does, the call is made twice");
+	forget(e);
+}
+
+bool kept_calls_let_go(struct daemon_connection *daemon)
+{
+	struct errand *e, *next;
+
 	forget_abandoned(true);
+	DL_FOREACH_SAFE (errands, e, next)
+		forget_if_left(e, daemon);
 	if (errands)
 		paused_until = ev_time() + PAUSE_SECONDS;
 	return !errands;

@@ -12,8 +12,8 @@
 #include "job/guest/carried/carried.h"
 
 bool kept_call_can_be_made(const struct held_call *call);
-/* True if the deputy has been asked for this very call. */
-bool kept_call_is_begun(const struct held_call *call);
+/* Takes a call that has just arrived. Returns true if the deputy has been asked for it before. */
+bool kept_call_resume(const struct held_call *call);
 
 enum kept_call_state {
 	KEPT_CALL_ASKED,
@@ -25,7 +25,10 @@ enum kept_call_state {
 /* Call it each time before the loop waits, until the call is done. */
 enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy *copy,
 				       const struct held_call *call, int64_t *ret_result);
-/* False while a thread has yet to get its result. New calls then pause for a moment. */
-bool kept_calls_let_go(void);
+/*
+ * False while a thread of the frozen job has yet to get its result. New calls then pause for a
+ * moment. A result that has waited in vain for some seconds is dropped, with a warning.
+ */
+bool kept_calls_let_go(struct daemon_connection *daemon);
 
 #endif

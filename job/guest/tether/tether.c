@@ -696,7 +696,7 @@ bool tether_lets_go(struct tether *t, struct err *why)
 	}
 	if (!socket_calls_let_go(t->sockets))
 		return err_set(why, false, "it is making a connection; try again in a moment");
-	if (!kept_calls_let_go())
+	if (!kept_calls_let_go(t->daemon))
 		return err_set(why, false, "it is using a file of its home; try again in a moment");
 	if (t->errand.state == ERRAND_NONE)
 		return true;
@@ -877,7 +877,7 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 		pull_for(c, "uses the inherited", used);
 		if (kept_call_can_be_made(&c->what))
 			c->verdict.fallback = VERDICT_KEPT;
-		if (kept_call_is_begun(&c->what))
+		if (kept_call_resume(&c->what))
 			c->verdict.kind = VERDICT_KEPT;
 	} else if (t->untrapped.len && !tether_filter_holds(&t->untrapped, data)) {
 		trapped_call_note_vain(t->carried, &c->what);
