@@ -142,9 +142,9 @@ pass through such a socket. If its node dies, its peers see the connections clos
 
 A worker often inherits descriptors that it never uses, such as its parent's results file or the sockets
 of a Jupyter kernel. Its deputy keeps those, with their locks, until the child closes them. If the child
-does use one, it comes home first. It also does so before it connects to another machine, or waits for
-an exclusive *flock*(2). If it cannot come home, *mosix-run* says why. The deputy then reads, writes and seeks
-for it, up to 16 MiB in one call. Other calls on that descriptor, such as *dup*(2) and *poll*(2), wait
+does use one, also through _/dev/fd_, it comes home first. It also does so before it connects to another machine, or waits for
+an exclusive *flock*(2). If it cannot come home, *mosix-run* says why. The deputy then reads, writes, seeks
+and answers *stat*(2) for it, up to 16 MiB in one call. Other calls on that descriptor, such as *dup*(2) and *poll*(2), wait
 until it can come. It cannot while such a write is half done.
 
 # WHAT MOSIX TELLS YOU

@@ -221,13 +221,27 @@ static void patch_loader(struct shims *s)
 		stat_shim_patch_near(s, s->loader_code + last_place);
 }
 
+/* A shim of release 0.7.0 would not notice the stand-in of a kept descriptor. */
+static void renew_code(const struct shims *s, uint64_t shim)
+{
+	uint8_t addition;
+
+	if (shims_peek(s, shim + STAT_SHIM_ADDITION, &addition, 1) == 0 && !addition)
+		(void)shims_poke(s, shim + STAT_SHIM_CODE, stat_shim_code + STAT_SHIM_CODE,
+				 STAT_SHIM_SLOTS - STAT_SHIM_CODE);
+}
+
 int stat_shim_add(pid_t pid, struct call_site site)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	struct shims s = {&stat_shim, pid, memory, .call_site = &site};
 
+	if (memory < 0 || shims_find(&s) < 0)
+		return 0;
+	for (size_t i = 0; i < s.count; i++)
+		renew_code(&s, s.list[i]);
 	/* A process that has a shim has got these patches too, unless it has only just begun. */
-	if (memory < 0 || shims_find(&s) < 0 || s.count)
+	if (s.count)
 		return 0;
 	stat_shim_patch_glibc(&s);
 	if (s.harm == 0)

@@ -58,8 +58,8 @@ void stat_shim_patch_glibc(struct shims *s);
 void stat_shim_patch_near(struct shims *s, uint64_t site);
 /*
  * Patches glibc and its loader in a restored process, whose first calls a signal could otherwise
- * interrupt. The caller must be in thread_stops_call(). Returns a negative errno only if the
- * process may have been harmed.
+ * interrupt, or renews its shims of an older release. The caller must be in thread_stops_call().
+ * Returns a negative errno only if the process may have been harmed.
  */
 int stat_shim_add(pid_t pid, struct call_site site);
 /* Makes the shims of a stopped process as good as new. They then pass on what the kernel says. */

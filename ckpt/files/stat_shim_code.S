@@ -24,6 +24,8 @@
 #define STATX_INO 32
 #define STAT_BLOCK (56 - STAT_INO)
 #define STATX_BLOCK (4 - STATX_INO)
+#define STAT_ATIME (72 - STAT_INO)
+#define STATX_ATIME (64 - STATX_INO)
 #define STATX_MAJOR (136 - STATX_INO)
 #define STATX_MINOR (140 - STATX_INO)
 #define DIRENT_LENGTH 16
@@ -134,7 +136,8 @@ stat_shim_code:
 	or	STATX_MINOR(%rbp), %r13d
 
 .Ldevice:
-	movzwl	INO_TOP(%rbp), %r14d
+	jmp	.Lkept
+.Lmounts:
 	minor_at 0
 	cmp	%eax, %r13d
 	je	.Lmfs
@@ -232,6 +235,25 @@ stat_shim_code:
 	.endr
 	lea	RED_ZONE(%rsp), %rsp
 	notrack jmp *%rcx
+
+	/* No instruction above may move: stat_shim_add() puts this code under a stopped thread. */
+	.org	STAT_SHIM_ADDITION
+.Lkept:	movzwl	INO_TOP(%rbp), %r14d
+	lea	STAT_ATIME(%rbp), %rax
+	lea	STATX_ATIME(%rbp), %rcx
+	cmp	$__NR_statx, %ebx
+	cmove	%rcx, %rax
+	cmpq	$KEPT_ATIME_SECONDS, (%rax)
+	jne	.Lmounts
+	mov	8(%rax), %eax
+	or	$KEY_OF_KEPT, %eax
+	push	%rdx
+	mov	%rbp, %rdx
+	ask	%eax
+	pop	%rdx
+	cmp	$-ESTALE, %rax
+	je	.Lcall
+	jmp	.Ldone
 	.org	STAT_SHIM_SLOTS
 
 	.section .note.GNU-stack, "", @progbits

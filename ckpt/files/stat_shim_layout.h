@@ -10,6 +10,7 @@
 #define STAT_SHIM_TOKEN 16 /* u64 */
 #define STAT_SHIM_CODE 32
 #define STAT_SHIM_CALL_END 130 /* behind the instruction that makes the call */
+#define STAT_SHIM_ADDITION 900 /* release 0.7.0 has zeroes from here to the slots */
 #define STAT_SHIM_SLOTS 1024
 #define STAT_SHIM_TABLE 4096 /* it is the same for all nodes, and grows until a restore */
 #define STAT_SHIM_SIZE 0x11000
@@ -31,6 +32,14 @@
 #define ENTRY_FLIP 12     /* u16: the bits in which a mark differs from home's number */
 #define ENTRY_IS_VALID 14 /* one byte, which is written last; the first 0 ends the table */
 #define ENTRY_SIZE 16
+
+/*
+ * The stand-in of a kept descriptor (doc/carried.md) has these seconds as its time of access. The
+ * shim then asks about the nanoseconds with this bit. Its third argument is the address of the
+ * result's inode number, so that the tether can replace that result.
+ */
+#define KEPT_ATIME_SECONDS (-0x4d534b50)
+#define KEY_OF_KEPT 0x40000000
 
 #define FAR_DEVICE 0x80000000 /* as in file_kernel_dev(): no real major number has this bit */
 

@@ -147,7 +147,7 @@ static bool names_processes(char *const *argv)
 	return false;
 }
 
-/* stat() would show the stand-in there. Returns the descriptor, or -1. */
+/* The program would only come home for it. Returns the descriptor, or -1. */
 static int find_named_kept(char *const *words)
 {
 	for (; *words; words++) {

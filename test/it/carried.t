@@ -68,6 +68,7 @@ used() { # EXPRESSION RESULT CONTENTS
 try "it comes home to write to one, at the common offset" used 'os.write(f, b"__")' 2 'ab__!f'
 try "and to read a socket that others have too" used 'b.recv(1)' "b'x'" 'ab!def'
 try "and to give one to a program, through vfork()" used 'subprocess.call(["printf", "__"], stdout=f)' 0 'ab__!f'
+try "and to look at one through /dev/fd" used 'os.path.getsize(f"/dev/fd/{f}")' 6 'ab!def'
 if campaign; then
 	try "and before it connects to another machine" used '(u := socket.socket(type=socket.SOCK_DGRAM)).connect(("10.77.0.3", 9))' None 'ab!def'
 	try "and to read a file" used 'os.read(f, 1)' "b'c'" 'abc!ef'
@@ -125,6 +126,18 @@ forwards() {
 	SH
 	)" "$1"
 }
+
+stuck_stat() {
+	forwards '3 True True 3 away' <<-'PY'
+		import ctypes, stat
+		f, (a, b) = os.open("out", os.O_RDWR | os.O_CREAT), socket.socketpair(); os.write(f, b"abc")
+		def work():
+		    path, x = f"/dev/fd/{f}", ctypes.create_string_buffer(256); ctypes.CDLL(None).statx(-100, path.encode(), 0, 0x7ff, x)
+		    print(os.path.getsize(path), os.path.samefile(path, "out"), stat.S_ISSOCK(os.stat(f"/dev/fd/{b.fileno()}").st_mode), x.raw[40], where())
+		pinned(work); os.wait()
+	PY
+}
+! campaign || try "its deputy also answers a stat() through /dev/fd" stuck_stat
 
 stuck_fifo() { # BYTES-READ RESULT
 	forwards "True $2" <<-PY
@@ -211,6 +224,27 @@ try "a new program leaves beside an inherited log, and comes home to write it" a
 
 named() { gives $'home\n4' <<<"spread bash -c 'exec 5>log; echo one >&5; far \"where; stat -Lc %s /dev/fd/5\"; :'"; }
 try "it stays if its arguments name that descriptor" named
+
+unnamed() { gives $'away\n4\nhome' <<<"spread bash -c 'exec 5>log; echo one >&5; far \"where; stat -Lc %s /dev/fd/\\\$((5)); where\"; :'"; }
+! campaign || try "and comes home for a statx() if they do not" unnamed
+
+# The worker undoes what has changed in the code of its shims since that release.
+old_shim() {
+	gives '3 home' <<-'SH'
+		play <<-'PY' &
+		f = os.open("out", os.O_RDWR | os.O_CREAT); os.write(f, b"abc")
+		def work():
+		    with open("/proc/self/mem", "r+b", 0) as memory:
+		        for at in [int(l.split("-")[0], 16) for l in open("/proc/self/maps") if " r-xp 00000000 00:00 0 " in l]:
+		            if os.pread(memory.fileno(), 13, at) != b"MOSIX numbers": continue
+		            os.pwrite(memory.fileno(), b"\x44\x0f\xb7\x75\x06", at + 253); os.pwrite(memory.fileno(), bytes(124), at + 900)
+		    assert not os.path.getsize(f"/dev/fd/{f}"); mark("ready"); await_file("go"); print(os.path.getsize(f"/dev/fd/{f}"), where())
+		worker(work); os.wait()
+		PY
+		await ready; for node in n1 n2; do mosixctl migrate $(last) $node >/dev/null; done; : >go; wait
+	SH
+}
+! campaign || try "a move teaches that to a stat shim of release 0.7.0" old_shim
 
 closes() {
 	gives $'held\nfree away' <<-'SH'

@@ -69,6 +69,8 @@ static int64_t call(int fd, mode_t mode, const struct lane_forward *f, const str
 		return pread(fd, into, f->args[1], (off_t)f->args[2]);
 	case SYS_fstat:
 		return fstat(fd, into);
+	case SYS_statx:
+		return statx(fd, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_BTIME, into);
 	case SYS_flock:
 		return flock(fd, (int)f->args[0] | LOCK_NB);
 	case SYS_lseek:
@@ -109,7 +111,7 @@ int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 {
 	_cleanup_free_ void *into = NULL;
 	struct lane_forward f = {0};
-	size_t room = 0;
+	size_t room = 0, stat_size = 0;
 	enum lane_forwarded outcome;
 	struct stat st = {0};
 	int64_t result;
@@ -117,9 +119,12 @@ int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 	memcpy(&f, record->data, MIN(record->len, sizeof(f)));
 	if (f.number == SYS_read || f.number == SYS_pread64 || f.number == SYS_recvfrom)
 		room = f.args[1];
+	if (f.number == SYS_fstat || f.number == SYS_statx)
+		room = stat_size =
+			f.number == SYS_fstat ? sizeof(struct stat) : sizeof(struct statx);
 	if (room > LANE_PAYLOAD_MAX)
 		return -EPROTO;
-	into = malloc(room + sizeof(struct stat));
+	into = malloc(MAX(room, 1));
 	if (!into)
 		return -ENOMEM;
 	result = fstat(fd, &st) < 0 ? -1 : call(fd, st.st_mode, &f, payload, into);
@@ -129,9 +134,7 @@ int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 	fifo_clear(payload);
 	lane_send_payload(lane, &result, sizeof(result));
 	if (result >= 0)
-		lane_send_payload(lane, into,
-				  f.number == SYS_fstat ? sizeof(struct stat)
-							: MIN(room, (size_t)result));
+		lane_send_payload(lane, into, stat_size ? stat_size : MIN(room, (size_t)result));
 	lane_tell(lane, LANE_RESULT, record->id, outcome);
 	return 0;
 }

@@ -21,6 +21,7 @@
 #include "common/number.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
+#include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
 
 #define COPY_MS 5000
@@ -41,6 +42,10 @@ static const struct shape {
 	{SYS_ftruncate, NO_DATA},    {SYS_fsync, NO_DATA},    {SYS_fdatasync, NO_DATA},
 	{SYS_flock, NO_DATA},
 };
+
+/* These stand for the question of a stat shim, which has met a stand-in by its path. */
+static const struct shape seen_by_stat = {SYS_fstat, READS_STAT},
+			  seen_by_statx = {SYS_statx, READS_STAT};
 
 struct errand {
 	struct carried *carried;
@@ -69,8 +74,15 @@ static struct errand *errands;
 static ev_tstamp paused_until;
 static ev_timer retry;
 
+static bool is_from_shim(const struct held_call *call)
+{
+	return call->args[0] == UINT64_MAX;
+}
+
 static const struct shape *shape_of(const struct held_call *call)
 {
+	if (is_from_shim(call))
+		return call->number == SYS_statx ? &seen_by_statx : &seen_by_stat;
 	for (size_t i = 0; i < ARRAY_SIZE(shapes); i++)
 		if (shapes[i].number == call->number)
 			return &shapes[i];
@@ -114,10 +126,16 @@ static int copy_out(void *output)
 static int copy_in(void *errand)
 {
 	const struct errand *e = errand;
-	const size_t room = e->what.number == SYS_fstat ? sizeof(struct stat) : e->what.args[2];
+	const uint64_t *a = e->what.args;
+	const bool is_statx = e->what.number == SYS_statx;
+	const size_t stat_size = is_statx ? sizeof(struct statx) : sizeof(struct stat);
+	const size_t inode_at =
+		is_statx ? offsetof(struct statx, stx_ino) : offsetof(struct stat, st_ino);
+	const size_t room = shape_of(&e->what)->data == READS_STAT ? stat_size : a[2];
 
 	return fd_pwrite_full(held_call_open_memory(&e->what, e->namespace), fifo_data(&e->answer),
-			      MIN(e->answer.len, room), e->what.args[1]);
+			      MIN(e->answer.len, room),
+			      is_from_shim(&e->what) ? a[2] - inode_at : a[1]);
 }
 
 /* Appends what the call is to write. Returns false if that cannot be read. */
@@ -185,6 +203,8 @@ static const struct carried_entry *find_entry(const struct errand *e)
 	_cleanup_free_ char *info = NULL;
 	char file[32];
 
+	if (is_from_shim(&e->what))
+		return trapped_call_find_seen(e->carried, &e->what);
 	if (shared)
 		return shared->mode == CARRIED_SHARED ? shared : NULL;
 	snprintf(file, sizeof(file), "fdinfo/%d", (int)e->what.args[0]);

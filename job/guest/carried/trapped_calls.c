@@ -6,6 +6,7 @@
 #include <sys/file.h>
 #include <sys/syscall.h>
 
+#include "ckpt/files/stat_shim.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/number.h"
@@ -14,7 +15,7 @@
 
 #define SAMPLED_CALLS 64
 #define RISKY_CALLS_MAX 2048
-#define BIT(signal) (UINT64_C(1) << ((signal) - 1))
+#define BIT(signal) (UINT64_C(1) << ((signal)-1))
 /* These come by themselves, again and again. */
 #define RECURRING_SIGNALS \
 	(BIT(SIGALRM) | BIT(SIGVTALRM) | BIT(SIGPROF) | BIT(SIGCHLD) | BIT(SIGIO) | ~(BIT(34) - 1))
@@ -60,6 +61,18 @@ int trapped_call_find_use(const struct carried *c, const struct held_call *call)
 		return fd;
 	escaped = fd;
 	return -1;
+}
+
+const struct carried_entry *trapped_call_find_seen(const struct carried *c,
+						   const struct held_call *call)
+{
+	if (!stat_shim_serves(call->number) || call->args[0] != UINT64_MAX)
+		return NULL;
+	for (const struct carried_entry *e = NULL; (e = carried_next(c, e));)
+		if (e->mode == CARRIED_KEPT &&
+		    call->args[1] == (KEY_OF_KEPT | (uint32_t)e->home_fd))
+			return e;
+	return NULL;
 }
 
 /* A signal can make any held call fail with EINTR, which no program expects of a file. */

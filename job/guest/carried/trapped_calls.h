@@ -8,6 +8,9 @@
 
 /* Returns the descriptor that the job cannot use so on this node, or -1. */
 int trapped_call_find_use(const struct carried *c, const struct held_call *call);
+/* If a stat shim asks about the stand-in of a kept descriptor, returns its entry; or NULL. */
+const struct carried_entry *trapped_call_find_seen(const struct carried *c,
+						   const struct held_call *call);
 /* True if the job cannot wait here for input from the descriptor with this name in /proc. */
 bool trapped_call_is_deaf(const struct carried *c, const char *name);
 /* Notes a call that a trap has held although its number is another descriptor's by now. */

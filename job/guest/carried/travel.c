@@ -7,7 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
+#include "ckpt/files/stat_shim_layout.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -83,7 +85,9 @@ static int arrive(struct travel *t, const struct item *i)
 					    .mode = i->mode,
 					    .awaits_peer = true,
 					    .has_own_flags = i->has_own_flags};
+	const struct timespec times[2] = {{KEPT_ATIME_SECONDS, i->home_fd}};
 	const uint8_t mode = (uint8_t)i->mode;
+	_cleanup_fd_ int fd = -1;
 
 	if (!job_copy_carries(t->copy) || !is_valid(i))
 		return -EPROTO;
@@ -91,7 +95,10 @@ static int arrive(struct travel *t, const struct item *i)
 		return deputy_fds_copy(i->home_fd);
 	carried_ask(t->carried, (struct lane_record){LANE_ADOPT, model.id, i->home_fd, &mode, 1},
 		    on_adopted, t->carried);
-	return carried_add(t->carried, &model, &i->facts, NULL);
+	fd = carried_add(t->carried, &model, &i->facts, NULL);
+	if (fd >= 0 && i->mode == CARRIED_KEPT && futimens(fd, times) < 0)
+		return -errno;
+	return steal_fd(&fd);
 }
 
 static int finish_arrival(struct travel *t, const struct traps *traps)

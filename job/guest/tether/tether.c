@@ -63,6 +63,7 @@
 #define SHARED_PIPE "it waits for a pipe that other processes read too"
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
 #define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
+#define LOOKS_AT_KEPT "it looks at an inherited descriptor through /dev/fd or /proc"
 #define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
 struct call {
@@ -871,10 +872,16 @@ static bool is_news(const struct held_call *call)
 static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_data *data)
 {
 	const int used = t->untrapped.len ? trapped_call_find_use(t->carried, &c->what) : -1;
+	const struct carried_entry *seen = trapped_call_find_seen(t->carried, &c->what);
 	const enum socket_use use = trapped_call_sort(t->carried, &c->what);
 
-	if (used >= 0) {
-		pull_for(c, "uses the inherited", used);
+	if (used >= 0 || seen) {
+		if (seen)
+			c->verdict = (struct verdict){VERDICT_PULL, .must_wait = true,
+						      .text = LOOKS_AT_KEPT};
+		else
+			pull_for(c, "uses the inherited", used);
+		c->is_judged = true;
 		if (kept_call_can_be_made(&c->what))
 			c->verdict.fallback = VERDICT_KEPT;
 		if (kept_call_resume(&c->what))
