@@ -242,7 +242,10 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
 - The rare EINTR that *mosix*(7) describes can also hit a child's *open*(2) with O_RDWR or
   O_NONBLOCK, its *read*(2) of descriptor 0 if it has shared input, its *accept*(2), its calls on the
   number of an inherited descriptor, and a *kill*(2) with SIGKILL in
-  the parent job.
+  the parent job. While a child has inherited descriptors, it can also hit *readlink*(2), *statfs*(2)
+  and the calls that change a file's mode, owner or times.
+- *access*(2) grants everything on _/dev/fd/N_ if the deputy keeps that descriptor. *readlink*(2) shows a
+  memfd for it if the path is relative, and *linkat*(2) fails with EXDEV.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.
 - The family shares _/dev/shm_ and System V IPC with its home. If *mosix-exports*(5) withholds

@@ -91,7 +91,17 @@ static const struct {
 	{SYS_copy_file_range, 0, 2}, {SYS_epoll_ctl, 0, 2},
 };
 
-_Static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) + 2 * RANGES_MAX + 18 <=
+/* A path such as /dev/fd/N leads these to a stand-in. Neither its lease nor a shim notices that. */
+static const struct {
+	uint16_t number;
+	uint8_t path; /* argument */
+} path_calls[] = {
+	{SYS_readlink, 0}, {SYS_readlinkat, 1}, {SYS_chmod, 0},     {SYS_fchmodat, 1},
+	{SYS_chown, 0},    {SYS_fchownat, 1},   {SYS_utimensat, 1}, {SYS_statfs, 0},
+};
+
+_Static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) +
+			       ARRAY_SIZE(path_calls) + 2 * RANGES_MAX + 18 <=
 		       TRAPS_LENGTH_MAX,
 	       "the longest filter");
 
@@ -166,6 +176,7 @@ static void put_set(struct sock_filter **to, const uint8_t *set, size_t count)
 size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MAX])
 {
 	const size_t count = ARRAY_SIZE(double_calls) - !t->holds_polls;
+	const size_t paths = count_ranges(t->kept) ? ARRAY_SIZE(path_calls) : 0;
 	struct sock_filter *to = ret;
 
 	if (!traps_exist(t))
@@ -175,6 +186,8 @@ size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MA
 	PUT(&to, SKIP(BPF_JEQ, ARCH_SET_FS, 0, 1));
 	PUT(&to, HOLD);
 	PUT(&to, LOAD(nr));
+	for (size_t i = 0; i < paths; i++)
+		PUT(&to, SKIP(BPF_JEQ, path_calls[i].number, (uint8_t)(paths - 1 - i + count), 0));
 	for (size_t i = 1; i <= count; i++)
 		PUT(&to,
 		    SKIP(BPF_JEQ, double_calls[i - 1].number, (uint8_t)(count - i), i == count));
@@ -200,6 +213,14 @@ bool traps_is_duplication(const struct held_call *call)
 	if (call->number == SYS_fcntl)
 		return command == F_DUPFD || command == F_DUPFD_CLOEXEC;
 	return call->number == SYS_dup || call->number == SYS_dup2 || call->number == SYS_dup3;
+}
+
+int traps_find_path(int number)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(path_calls); i++)
+		if (number == path_calls[i].number)
+			return path_calls[i].path;
+	return -1;
 }
 
 struct trapped_use traps_find_use(const struct held_call *call)

@@ -19,7 +19,7 @@
 #include "job/link/lane.h"
 
 #define TRAPS_NUMBER_END 1024
-#define TRAPS_LENGTH_MAX 157 /* instructions */
+#define TRAPS_LENGTH_MAX 165 /* instructions */
 
 /* The structure has no padding, and travels as it is. */
 struct traps {
@@ -41,6 +41,8 @@ bool traps_fit(const struct traps *t);
 size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MAX]);
 
 bool traps_is_duplication(const struct held_call *call);
+/* If the traps hold this call for its path, returns the index of that argument; or -1. */
+int traps_find_path(int number);
 
 /* The descriptors that a call uses. */
 struct trapped_use {

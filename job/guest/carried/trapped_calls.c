@@ -89,8 +89,9 @@ void trapped_call_note_vain(struct carried *c, const struct held_call *call)
 		return;
 	risky_calls += SAMPLED_CALLS;
 	if (risky_calls % RISKY_CALLS_MAX == 0)
-		carried_want_home(c,
-				  "it uses the number of an inherited descriptor for another file");
+		carried_want_home(
+			c,
+			"signals could interrupt the calls that may use an inherited descriptor");
 }
 
 static bool has_kept(const struct carried *c)
@@ -99,6 +100,13 @@ static bool has_kept(const struct carried *c)
 		if (e->mode == CARRIED_KEPT)
 			return true;
 	return false;
+}
+
+bool trapped_call_may_name_kept(const struct carried *c, const struct held_call *call)
+{
+	const int path = traps_find_path(call->number);
+
+	return path >= 0 && call->args[path] && has_kept(c);
 }
 
 bool trapped_call_takes_turn(const struct carried *c, const struct held_call *call)

@@ -13,9 +13,11 @@ const struct carried_entry *trapped_call_find_seen(const struct carried *c,
 						   const struct held_call *call);
 /* True if the job cannot wait here for input from the descriptor with this name in /proc. */
 bool trapped_call_is_deaf(const struct carried *c, const char *name);
-/* Notes a call that a trap has held although its number is another descriptor's by now. */
+/* Notes a call that a trap has held although it has none of their descriptors as an argument. */
 void trapped_call_note_vain(struct carried *c, const struct held_call *call);
 
+/* True if the judge must look at the path of the call. */
+bool trapped_call_may_name_kept(const struct carried *c, const struct held_call *call);
 /* True for a lock that may guard a kept descriptor. It could not come home while others wait. */
 bool trapped_call_takes_turn(const struct carried *c, const struct held_call *call);
 

@@ -166,7 +166,9 @@ static int search_thread(void *arg, pid_t pid, pid_t tid)
 		way->add(arg, &call);
 	else if (call.number == SYS_recvfrom || call.number == SYS_recvmsg)
 		add_first(arg, &call);
-	else if (call.number == SYS_open || call.number == SYS_openat || call.number == SYS_creat)
+	else if (call.number == SYS_open || call.number == SYS_openat || call.number == SYS_creat ||
+		 call.number == SYS_openat2 || call.number == SYS_truncate ||
+		 call.number == SYS_execve)
 		add_reopened(arg, &call);
 	return 0;
 }

@@ -34,6 +34,7 @@
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "common/time_budget.h"
+#include "job/carried/stand_in.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/fd_paths.h"
@@ -355,16 +356,30 @@ static void judge_socket_call(struct trial *t)
 
 /* ------------------------------------------------------------ what a family shares at home */
 
-static void judge_open(struct trial *t)
+static bool names_kept(const struct trial *t, const char *name)
 {
-	const bool has_dir = t->call->number == SYS_openat;
+	char target[sizeof(STAND_IN_BLANK_LINK)] = "";
+	struct proc_path link;
+
+	return fd_path_take(t->call->tid, &name, &link) && !*name &&
+	       readlink(link.s, target, sizeof(target) - 1) > 0 &&
+	       strcmp(target, STAND_IN_BLANK_LINK) == 0;
+}
+
+/* The argument @path follows that for the directory, if the call has one. */
+static void judge_path(struct trial *t, int path)
+{
+	const int dir = path ? (int)t->call->args[0] : AT_FDCWD;
 	char name[PATH_MAX] = "";
 	struct stat st;
 
-	(void)held_call_read(t->call, t->call->args[has_dir], name, sizeof(name) - 1);
+	(void)held_call_read(t->call, t->call->args[path], name, sizeof(name) - 1);
+	if (names_kept(t, name))
+		pull(t, "uses the inherited descriptor %s", name);
+	if (t->verdict->kind || traps_find_path(t->call->number) >= 0)
+		return;
 	/* The jobserver of make is empty here, which is right: the job has a token without it. */
-	if (!strstr(name, "/GMfifo") &&
-	    find_file(t, has_dir ? (int)t->call->args[0] : AT_FDCWD, name, S_IFIFO, &st))
+	if (!strstr(name, "/GMfifo") && find_file(t, dir, name, S_IFIFO, &st))
 		pull(t, "opens the named pipe %s", name);
 }
 
@@ -469,7 +484,9 @@ static int judge_as_user(struct trial *t)
 		t->verdict->kind =
 			watched_disks_answer(t->copy, t->call) ? VERDICT_DONE : VERDICT_GO_ON;
 	else if (r == 0 && (t->call->number == SYS_open || t->call->number == SYS_openat))
-		judge_open(t);
+		judge_path(t, t->call->number == SYS_openat);
+	else if (r == 0 && traps_find_path(t->call->number) >= 0)
+		judge_path(t, traps_find_path(t->call->number));
 	else if (r == 0 && t->call->number == SYS_mmap)
 		mapping_judge(t->copy, t->call, t->verdict);
 	/* A process with a network namespace of its own has its own "this machine". */

@@ -888,6 +888,8 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 			c->verdict.kind = VERDICT_KEPT;
 	} else if (t->untrapped.len && !tether_filter_holds(&t->untrapped, data)) {
 		trapped_call_note_vain(t->carried, &c->what);
+		if (trapped_call_may_name_kept(t->carried, &c->what))
+			return true;
 		(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 	} else if (use == SOCKET_USE_HARMLESS) {
 		(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
