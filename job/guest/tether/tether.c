@@ -7,7 +7,6 @@
 #include "job/guest/tether/tether.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,13 +25,13 @@
 #include "common/mfs/ioctl.h"
 #include "common/mfs/job_marks.h"
 #include "common/safe_text.h"
-#include "common/system/cgroup.h"
 #include "job/guest/carried/kept_calls.h"
 #include "job/guest/carried/socket_calls.h"
 #include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/directory_locks.h"
+#include "job/guest/tether/errand.h"
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
@@ -40,17 +39,12 @@
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
 #include "job/link/pull_text.h"
-#include "job/watcher/deputy_call.h"
-#include "policy/family/programs.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
 #define LOG_SECONDS 0.002 /* between two looks at the log of changes */
 #define ASK_SECONDS 0.5   /* between two requests to home for one call */
-/* How long the result of a signal waits for an interrupted kill() to start again. */
-#define RESULT_SECONDS 5.0
-#define PAUSE_SECONDS 0.2 /* without signals, for a move */
 #define CALLS_MAX 4096    /* further calls wait in the kernel */
 /* A verdict takes far longer than a datagram, so a job gets only this many in this time. */
 #define DATAGRAMS_MAX 100
@@ -59,7 +53,6 @@
 #define INPUT_ROUND_TRIPS 3
 #define SEARCH_FIRST_SECONDS 0.001
 #define SEARCH_LAST_SECONDS 0.5
-#define CHATTER_CALLS 500
 #define SHARED_PIPE "it waits for a pipe that other processes read too"
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
 #define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
@@ -119,25 +112,7 @@ struct tether {
 		ev_tstamp until;    /* when both start again */
 	} datagrams;
 
-	struct {
-		unsigned int count; /* calls of the library that the deputy has made */
-		uint64_t cpu_usec;  /* the job's, before the first of them */
-	} chatter;
-
-	/* The one call that the deputy is making, or whose result waits for its caller. */
-	struct {
-		enum {
-			ERRAND_NONE,
-			ERRAND_AT_DEPUTY, /* who tries the processes of home */
-			ERRAND_AT_JOBS,   /* home tries those of its other jobs */
-			ERRAND_DONE,
-		} state;
-		uint64_t serial;
-		struct held_call what;
-		int64_t result;    /* a value or a negative errno */
-		bool is_for_group; /* the call then goes on, for the job's own part of that */
-		ev_tstamp asked_at, done_at, paused_until;
-	} errand;
+	struct errand *errand;
 };
 
 static void advance(struct tether *t);
@@ -510,139 +485,66 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 
 /* ------------------------------------------------------------------------------- errands */
 
-static bool is_same_call(const struct held_call *a, const struct held_call *b)
-{
-	return a->tid == b->tid && a->number == b->number &&
-	       (uint32_t)a->args[0] == (uint32_t)b->args[0] &&
-	       (uint32_t)a->args[1] == (uint32_t)b->args[1];
-}
-
-static bool is_from_proxy(const struct tether *t, const struct held_call *call)
-{
-	return job_copy_may_spread(t->copy) && call->number == SYS_kill && call->args[1] < NSIG &&
-	       call->args[0] > (PROXY_PID_BIT | 1) && call->args[0] <= INT32_MAX &&
-	       (uint32_t)call->args[2];
-}
-
-static void ask_other_jobs(struct tether *t)
-{
-	Mosix__Kill m = MOSIX__KILL__INIT;
-
-	m.has_job = m.has_gen = m.has_serial = m.has_pid = m.has_signal = true;
-	m.job = t->copy->job;
-	m.gen = t->copy->gen;
-	m.serial = t->errand.serial;
-	m.pid = (uint32_t)t->errand.what.args[0];
-	m.signal = (uint32_t)t->errand.what.args[1];
-	m.has_tree = is_from_proxy(t, &t->errand.what);
-	if (m.has_tree) {
-		m.pid &= ~PROXY_PID_BIT;
-		m.tree = (uint32_t)t->errand.what.args[2];
-	}
-	daemon_send(t->daemon, MOSIX__MSG_TYPE__MSG_KILL_ASK, &m.base);
-	t->errand.state = ERRAND_AT_JOBS;
-	t->errand.asked_at = ev_now(event_loop);
-}
-
 static void start_errand(struct tether *t, const struct call *c)
 {
-	if (t->errand.state != ERRAND_NONE || job_copy_is_frozen(t->copy) ||
-	    ev_now(event_loop) < t->errand.paused_until || !is_waiting(c))
+	if (!errand_can_start(t->errand) || !is_waiting(c))
 		return;
-	t->errand.what = c->what;
-	t->errand.serial++;
-	t->errand.result = -ESRCH;
-	t->errand.is_for_group = c->verdict.kind == VERDICT_GROUP;
 	if (c->verdict.kind == VERDICT_CALL)
-		t->errand.state =
-			streams_call(t->streams, c->for_deputy.kind, c->for_deputy.args) < 0
-				? ERRAND_NONE
-				: ERRAND_AT_DEPUTY;
-	else if (t->copy->spec->detach || is_from_proxy(t, &c->what))
-		ask_other_jobs(t);
-	else if (!streams_ask_kill(t->streams,
-				   t->errand.is_for_group ? 0 : (uint32_t)c->what.args[0],
-				   (uint16_t)c->what.args[1]))
-		t->errand.state = ERRAND_AT_DEPUTY;
+		errand_start_call(t->errand, &c->what, &c->for_deputy);
+	else
+		errand_start_kill(t->errand, &c->what, c->verdict.kind == VERDICT_GROUP);
 }
 
 static void end_round_trip(struct tether *t)
 {
 	struct call *c, *next;
 
-	t->errand.state = ERRAND_NONE;
-	DL_FOREACH_SAFE (t->calls, c, next) {
-		if (!c->round_trips || !is_same_call(&c->what, &t->errand.what))
-			continue;
-		if (--c->round_trips == 0)
+	errand_end(t->errand);
+	DL_FOREACH_SAFE (t->calls, c, next)
+		if (c->round_trips && errand_is_for(t->errand, &c->what) && --c->round_trips == 0)
 			let_go_on(t, c);
-	}
 }
 
-/* Gives the result to the call that has sent the signal, or to its repetition. */
-static void deliver_result(struct tether *t)
+static void deliver_result(struct tether *t, const struct errand_result *r)
 {
-	const uint32_t flags = t->errand.is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
+	const uint32_t flags = r->is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->calls, c, next) {
-		if (is_same_call(&c->what, &t->errand.what) &&
-		    answer(t, c, flags ? 0 : t->errand.result, flags)) {
-			t->errand.state = ERRAND_NONE;
+		if (errand_is_for(t->errand, &c->what) &&
+		    answer(t, c, flags ? 0 : r->value, flags)) {
+			errand_end(t->errand);
 			return;
 		}
 	}
-	/* Keep the result while its caller cannot run. Signal 0 has no effect, so it may repeat. */
-	if (t->copy->stopped || cgroup_is_freeze_requested(t->copy->cgroup))
-		t->errand.done_at = ev_now(event_loop);
-	if (!(uint32_t)t->errand.what.args[1] || kill(t->errand.what.tid, 0) < 0 ||
-	    ev_now(event_loop) > t->errand.done_at + RESULT_SECONDS)
-		t->errand.state = ERRAND_NONE;
+	errand_await_caller(t->errand);
 }
 
-static void finish_errand(struct tether *t, int64_t result)
+static void advance_errand(struct tether *t)
 {
-	t->errand.state = ERRAND_DONE;
-	t->errand.result = result;
-	t->errand.done_at = ev_now(event_loop);
-	advance(t);
-}
+	const struct errand_result *r = errand_find_result(t->errand);
 
-/* Asks for a move home if the job hardly computes between its calls. */
-static void count_chatter(struct tether *t)
-{
-	const uint64_t before = t->chatter.cpu_usec;
-
-	if (++t->chatter.count % CHATTER_CALLS || job_copy_is_at_home(t->copy) ||
-	    cgroup_cpu_usec(t->copy->cgroup, &t->chatter.cpu_usec) < 0)
-		return;
-	if (program_is_too_chatty(CHATTER_CALLS, (t->chatter.cpu_usec - before) / 1000))
-		tether_pull(t, "it gets tasks that are too small for another node");
+	if (!r)
+		errand_serve(t->errand);
+	else if (awaited_input_is_call(r->what.number))
+		end_round_trip(t);
+	else
+		deliver_result(t, r);
 }
 
 void tether_on_result(struct tether *t, int64_t result)
 {
-	const struct held_call *call = &t->errand.what;
-
-	if (t->errand.state != ERRAND_AT_DEPUTY)
-		return;
-	t->errand.result = result;
-	if (call->number == FAR_CALL && result >= 0)
-		count_chatter(t);
-	/* Another user's process at home may happen to have the PID of one in a job. */
-	if (call->number == SYS_kill && (pid_t)call->args[0] > 0 &&
-	    (result == -ESRCH || (result == -EPERM && (uint32_t)call->args[1])))
-		ask_other_jobs(t);
-	else
-		finish_errand(t, result);
+	if (errand_take_result(t->errand, result))
+		tether_pull(t, "it gets tasks that are too small for another node");
+	if (errand_find_result(t->errand))
+		advance(t);
 }
 
 void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m)
 {
-	const int result = m->error ? -EPERM : 0;
-
-	if (t->errand.state == ERRAND_AT_JOBS && m->serial == t->errand.serial)
-		finish_errand(t, m->error == ESRCH ? t->errand.result : result);
+	errand_take_kill_answer(t->errand, m);
+	if (errand_find_result(t->errand))
+		advance(t);
 }
 
 /* A post cannot fail, so the job need not wait for it. */
@@ -699,13 +601,7 @@ bool tether_lets_go(struct tether *t, struct err *why)
 		return err_set(why, false, "it is making a connection; try again in a moment");
 	if (!kept_calls_let_go(t->daemon))
 		return err_set(why, false, "it is using a file of its home; try again in a moment");
-	if (t->errand.state == ERRAND_NONE)
-		return true;
-	t->errand.paused_until = ev_time() + PAUSE_SECONDS;
-	err_set(why, 0, "it is %s of its home; try again in a moment",
-		t->errand.what.number == SYS_kill ? "sending a signal to a process"
-						  : "waiting for a semaphore or file");
-	return false;
+	return errand_lets_go(t->errand, why);
 }
 
 /* ------------------------------------------------------------------------------ the loop */
@@ -774,16 +670,7 @@ static void advance(struct tether *t)
 
 	if (job_copy_is_running(t->copy))
 		advance_sockets(t);
-
-	if (t->errand.state == ERRAND_DONE && awaited_input_is_call(t->errand.what.number))
-		end_round_trip(t);
-	else if (t->errand.state == ERRAND_DONE)
-		deliver_result(t);
-	if (t->errand.state == ERRAND_AT_JOBS && kill(t->errand.what.tid, 0) < 0)
-		t->errand.state = ERRAND_NONE;
-	if (t->errand.state == ERRAND_AT_JOBS &&
-	    ev_now(event_loop) >= t->errand.asked_at + ASK_SECONDS)
-		ask_other_jobs(t);
+	advance_errand(t);
 	DL_FOREACH (t->calls, c) {
 		if (stat_call_is_known(c->what.number) && !c->is_judged)
 			serve_stat_call(t, c);
@@ -796,7 +683,7 @@ static void advance(struct tether *t)
 			 ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
 			ask_for_pull(t, c);
 	}
-	if (!t->calls && t->errand.state == ERRAND_NONE && !carried_find_wish(t->carried))
+	if (!t->calls && !errand_is_active(t->errand) && !carried_find_wish(t->carried))
 		ev_timer_stop(event_loop, &t->tick);
 	else if (!ev_is_active(&t->tick))
 		ev_timer_again(event_loop, &t->tick);
@@ -934,7 +821,7 @@ static void add_call(struct tether *t, int listener, const struct seccomp_notif 
 static void sort_call(struct tether *t, struct call *c)
 {
 	judge_again(c);
-	c->is_judged = is_from_proxy(t, &c->what);
+	c->is_judged = errand_is_from_proxy(t->errand, &c->what);
 	if (c->is_judged)
 		c->verdict.kind = VERDICT_SIGNAL;
 	else if (c->what.number == SYS_sendto)
@@ -1096,5 +983,10 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	t->tick.data = t->log_tick.data = t->search.data = t;
 	t->carried = carried;
 	t->sockets = socket_calls_new(carried, streams_lane(streams));
-	return t->sockets ? steal_ptr(t) : NULL;
+	t->errand = errand_new(copy, daemon, streams);
+	if (t->sockets && t->errand)
+		return steal_ptr(t);
+	free(t->sockets);
+	free(t->errand);
+	return NULL;
 }
