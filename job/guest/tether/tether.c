@@ -29,10 +29,10 @@
 #include "job/guest/carried/socket_calls.h"
 #include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/tether/copy_filter.h"
 #include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/errand.h"
-#include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/receiver.h"
@@ -81,10 +81,7 @@ struct tether {
 	struct daemon_connection *daemon;
 	struct streams *streams;
 	bool is_relayed; /* mosixd knows the tether's messages */
-	struct sock_filter program[TETHER_LENGTH_MAX];
-	struct sock_fprog filter;
-	struct sock_filter untrapped_program[TETHER_LENGTH_MAX];
-	struct sock_fprog untrapped; /* the same without the traps; empty if it has none */
+	struct copy_filter filter;
 	struct carried *carried;
 	struct socket_calls *sockets;
 	ev_tstamp wished_at;
@@ -224,7 +221,7 @@ static struct call *find_call(const struct tether *t, uint64_t serial)
 
 static bool awaits_in_vain(const struct tether *t, const struct awaited_input *a)
 {
-	for (size_t i = 0; t->untrapped.len && i < MIN(a->count, AWAITED_MAX); i++)
+	for (size_t i = 0; copy_filter_has_traps(&t->filter) && i < MIN(a->count, AWAITED_MAX); i++)
 		if (!a->list[i].name[AWAITED_NAME_MAX - 1] &&
 		    trapped_call_is_deaf(t->carried, a->list[i].name))
 			return true;
@@ -299,7 +296,7 @@ static void fetch_sampled(struct tether *t, const struct awaited_input *a)
 	t->search.repeat =
 		fetched == FETCHED_FOR_READ ? SEARCH_FIRST_SECONDS : t->search.repeat * 1.3;
 	if (t->search.repeat > SEARCH_LAST_SECONDS || t->search.repeat <= 0)
-		t->search.repeat = t->untrapped.len ? SEARCH_LAST_SECONDS : 0;
+		t->search.repeat = copy_filter_has_traps(&t->filter) ? SEARCH_LAST_SECONDS : 0;
 	ev_timer_again(event_loop, &t->search);
 }
 
@@ -758,7 +755,9 @@ static bool is_news(const struct held_call *call)
 /* Returns false if the call does not concern the carried descriptors. */
 static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_data *data)
 {
-	const int used = t->untrapped.len ? trapped_call_find_use(t->carried, &c->what) : -1;
+	const int used = copy_filter_has_traps(&t->filter)
+				 ? trapped_call_find_use(t->carried, &c->what)
+				 : -1;
 	const struct carried_entry *seen = trapped_call_find_seen(t->carried, &c->what);
 	const enum socket_use use = trapped_call_sort(t->carried, &c->what);
 
@@ -773,7 +772,7 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 			c->verdict.fallback = VERDICT_KEPT;
 		if (kept_call_resume(&c->what))
 			c->verdict.kind = VERDICT_KEPT;
-	} else if (t->untrapped.len && !tether_filter_holds(&t->untrapped, data)) {
+	} else if (copy_filter_is_trapped(&t->filter, data)) {
 		trapped_call_note_vain(t->carried, &c->what);
 		if (trapped_call_may_name_kept(t->carried, &c->what))
 			return true;
@@ -928,43 +927,9 @@ void tether_set_relayed(struct tether *t, bool is_relayed)
 	t->is_relayed = is_relayed;
 }
 
-/* Keeps the aliases, which a restore has set. */
-static void choose_view(struct tether *t)
-{
-	const struct stat_view plain = job_copy_plain_view(t->copy);
-	struct stat_view *v = &t->copy->view;
-
-	v->token = plain.token == TOKEN_OF_HOME && v->alias_count ? TOKEN_OF_ALIASES : plain.token;
-	v->home = plain.home;
-	v->mfs_device = plain.mfs_device;
-	if (!t->is_relayed)
-		v->token = 0;
-}
-
-static void build_untrapped(struct tether *t)
-{
-	struct job_copy copy = *t->copy;
-
-	copy.traps = (struct traps){.holds_polls = copy.traps.holds_polls};
-	t->untrapped = (struct sock_fprog){tether_filter_build(&copy, t->untrapped_program),
-					   t->untrapped_program};
-}
-
 const struct sock_fprog *tether_filter(struct tether *t)
 {
-	choose_view(t);
-	if (traps_exist(&t->copy->traps))
-		build_untrapped(t);
-	t->filter = (struct sock_fprog){tether_filter_build(t->copy, t->program), t->program};
-	if (!t->is_relayed || !t->filter.len)
-		return NULL;
-	if (!job_copy_is_at_home(t->copy) && TEST_NUMBER("tether/holds-maps", 1))
-		job_mark_set(t->copy->job, JOB_MARK_HELD_MAPS, NULL);
-	if (!job_copy_is_at_home(t->copy) && !t->copy->spec->user_placed)
-		job_mark_set(t->copy->job, JOB_MARK_OWN_PIPES, NULL);
-	if (stat_view_is_translated(&t->copy->view))
-		job_mark_set(t->copy->job, JOB_MARK_HOME_NUMBERS, NULL);
-	return &t->filter;
+	return copy_filter_make(&t->filter, t->copy, t->is_relayed);
 }
 
 struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemon,
