@@ -22,7 +22,6 @@
 #include "common/change_log/file.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
-#include "common/mfs/ioctl.h"
 #include "common/mfs/job_marks.h"
 #include "common/safe_text.h"
 #include "job/guest/carried/kept_calls.h"
@@ -35,20 +34,16 @@
 #include "job/guest/tether/errand.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
+#include "job/guest/tether/pulls.h"
 #include "job/guest/tether/receiver.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
-#include "job/link/pull_text.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
 #define LOG_SECONDS 0.002 /* between two looks at the log of changes */
-#define ASK_SECONDS 0.5   /* between two requests to home for one call */
 #define CALLS_MAX 4096    /* further calls wait in the kernel */
-/* A verdict takes far longer than a datagram, so a job gets only this many in this time. */
-#define DATAGRAMS_MAX 100
-#define DATAGRAM_SECONDS 60.0
 /* Waiting input is here after these: the deputy learns of the wish, it sends, and we deliver. */
 #define INPUT_ROUND_TRIPS 3
 #define SEARCH_FIRST_SECONDS 0.001
@@ -57,7 +52,6 @@
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
 #define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
 #define LOOKS_AT_KEPT "it looks at an inherited descriptor through /dev/fd or /proc"
-#define MANY_DATAGRAMS "it sends many datagrams without connect()"
 
 struct call {
 	int listener;
@@ -84,7 +78,7 @@ struct tether {
 	struct copy_filter filter;
 	struct carried *carried;
 	struct socket_calls *sockets;
-	ev_tstamp wished_at;
+	struct pulls pulls;
 
 	struct receiver *receiver; /* NULL until the first listener */
 	bool has_lost_listener, has_refused_mapping, has_dialled_out, has_dialled_home;
@@ -103,11 +97,6 @@ struct tether {
 	struct shared_input input;
 	ev_timer search; /* for reads of shared input */
 	uint64_t judged_serial;
-	struct {
-		unsigned int count; /* that have gone on after a verdict */
-		bool stays;         /* the job does not come home for too many */
-		ev_tstamp until;    /* when both start again */
-	} datagrams;
 
 	struct errand *errand;
 };
@@ -170,7 +159,8 @@ static void let_go_on(struct tether *t, struct call *c)
 		ev_timer_again(event_loop, &t->log_tick);
 		return;
 	}
-	t->datagrams.count += c->verdict.is_datagram;
+	if (c->verdict.is_datagram)
+		pulls_count_datagram(&t->pulls);
 	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
 
@@ -422,60 +412,27 @@ static void serve_stat_call(struct tether *t, const struct call *c)
 
 /* --------------------------------------------------------------------------------- pulls */
 
-static bool has_asked_for_pull;
-
 bool tether_needs_home(void)
 {
-	return has_asked_for_pull;
-}
-
-static void request_pull(const struct tether *t, const char *text, struct service *s)
-{
-	Mosix__Pull m = MOSIX__PULL__INIT;
-
-	if (!s->kind && !carried_allows_pull(t->carried, text))
-		return;
-	has_asked_for_pull = true;
-	m.has_job = m.has_gen = true;
-	m.job = t->copy->job;
-	m.gen = t->copy->gen;
-	m.text = (char *)text;
-	m.has_service = m.has_number = m.has_name = s->kind && s->name_len <= sizeof(s->name);
-	m.service = s->kind;
-	m.number = s->number;
-	m.name = (ProtobufCBinaryData){s->name_len, s->name};
-	daemon_send(t->daemon, MOSIX__MSG_TYPE__MSG_PULL_REQUEST, &m.base);
-}
-
-static void ask_for_pull(const struct tether *t, struct call *c)
-{
-	char text[PULL_TEXT_MAX + sizeof(PULL_WAITS)];
-
-	snprintf(text, sizeof(text), "%s%s", c->verdict.text,
-		 c->verdict.must_wait && !c->verdict.fallback ? PULL_WAITS : "");
-	request_pull(t, text, &c->verdict.service);
-	c->asked_at = ev_now(event_loop);
+	return pulls_were_asked();
 }
 
 void tether_pull(const struct tether *t, const char *why)
 {
 	if (t->is_relayed)
-		request_pull(t, why, &(struct service){0});
+		pulls_ask(&t->pulls, why);
 }
 
 void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 {
 	struct call *c, *next;
 
-	t->datagrams.stays |= m->text && !strcmp(m->text, MANY_DATAGRAMS);
-	if (m->text && carried_find_wish(t->carried) &&
-	    !strcmp(m->text, carried_find_wish(t->carried)))
-		carried_give_up(t->carried);
-	t->input.stays |= m->text && !strcmp(m->text, SHARED_PIPE);
-	if (m->text && !strncmp(m->text, MFS_GATHER_TEXT, strlen(MFS_GATHER_TEXT)))
-		job_mark_set(t->copy->job, JOB_MARK_STAYS, NULL);
+	if (!m->text)
+		return;
+	pulls_note_declined(&t->pulls, m->text);
+	t->input.stays |= !strcmp(m->text, SHARED_PIPE);
 	DL_FOREACH_SAFE (t->calls, c, next)
-		if (c->verdict.kind == VERDICT_PULL && m->text && !strcmp(c->verdict.text, m->text))
+		if (c->verdict.kind == VERDICT_PULL && !strcmp(c->verdict.text, m->text))
 			decline(t, c);
 	advance(t);
 }
@@ -630,13 +587,12 @@ static void advance_kept(struct tether *t, struct call *c)
 
 	if (state == KEPT_CALL_DONE)
 		(void)answer(t, c, result, 0);
-	else if (state == KEPT_CALL_UNMADE && ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
-		ask_for_pull(t, c);
+	else if (state == KEPT_CALL_UNMADE)
+		pulls_ask_for_call(&t->pulls, &c->verdict, &c->asked_at);
 }
 
 static void advance_sockets(struct tether *t)
 {
-	const char *wish = carried_find_wish(t->carried);
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->calls, c, next) {
@@ -649,10 +605,8 @@ static void advance_sockets(struct tether *t)
 			sort_call(t, c);
 	}
 	socket_calls_serve(t->sockets);
-	if (wish && ev_now(event_loop) >= t->wished_at + ASK_SECONDS) {
-		t->wished_at = ev_now(event_loop);
-		tether_pull(t, wish);
-	}
+	if (t->is_relayed)
+		pulls_ask_for_wish(&t->pulls);
 }
 
 void tether_serve_sockets(struct tether *t)
@@ -676,9 +630,8 @@ static void advance(struct tether *t)
 		else if (c->verdict.kind == VERDICT_SIGNAL || c->verdict.kind == VERDICT_GROUP ||
 			 c->verdict.kind == VERDICT_CALL)
 			start_errand(t, c);
-		else if (c->verdict.kind == VERDICT_PULL &&
-			 ev_now(event_loop) >= c->asked_at + ASK_SECONDS)
-			ask_for_pull(t, c);
+		else if (c->verdict.kind == VERDICT_PULL)
+			pulls_ask_for_call(&t->pulls, &c->verdict, &c->asked_at);
 	}
 	if (!t->calls && !errand_is_active(t->errand) && !carried_find_wish(t->carried))
 		ev_timer_stop(event_loop, &t->tick);
@@ -718,25 +671,11 @@ static void close_listener(struct tether *t, int listener)
 	close(listener);
 }
 
-/*
- * Deals with a datagram beyond DATAGRAMS_MAX. The job comes home, where nothing is held. If its
- * user has put it here, or has been told that it cannot come, its datagrams go on without a
- * verdict.
- */
 static void limit_datagrams(struct tether *t, struct call *c)
 {
-	if (ev_now(event_loop) >= t->datagrams.until) {
-		t->datagrams.until = ev_now(event_loop) + DATAGRAM_SECONDS;
-		t->datagrams.count = 0;
-		t->datagrams.stays = t->copy->spec->user_placed;
-	}
-	if (t->datagrams.count < DATAGRAMS_MAX)
-		return;
-	c->is_judged = true;
-	if (t->datagrams.stays)
+	c->is_judged = pulls_limit_datagram(&t->pulls, &c->verdict);
+	if (c->is_judged && c->verdict.kind == VERDICT_GO_ON)
 		let_go_on(t, c);
-	else
-		c->verdict = (struct verdict){.kind = VERDICT_PULL, .text = MANY_DATAGRAMS};
 }
 
 static void pull_for(struct call *c, const char *deed, int fd)
@@ -947,6 +886,7 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	ev_timer_init(&t->search, on_search_due, 0, 0);
 	t->tick.data = t->log_tick.data = t->search.data = t;
 	t->carried = carried;
+	t->pulls = (struct pulls){.copy = copy, .daemon = daemon, .carried = carried};
 	t->sockets = socket_calls_new(carried, streams_lane(streams));
 	t->errand = errand_new(copy, daemon, streams);
 	if (t->sockets && t->errand)

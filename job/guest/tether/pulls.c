@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sends MSG_PULL_REQUEST; see pulls.h. */
+#include "job/guest/tether/pulls.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/mfs/ioctl.h"
+#include "common/mfs/job_marks.h"
+#include "job/guest/event_loop.h"
+#include "job/link/pull_text.h"
+
+#define ASK_SECONDS 0.5 /* between two requests for one reason */
+/* A verdict takes far longer than a datagram, so a job gets only this many in this time. */
+#define DATAGRAMS_MAX 100
+#define DATAGRAM_SECONDS 60.0
+#define MANY_DATAGRAMS "it sends many datagrams without connect()"
+
+static bool has_asked;
+
+bool pulls_were_asked(void)
+{
+	return has_asked;
+}
+
+static void request(const struct pulls *p, const char *text, struct service *s)
+{
+	Mosix__Pull m = MOSIX__PULL__INIT;
+
+	if (!s->kind && !carried_allows_pull(p->carried, text))
+		return;
+	has_asked = true;
+	m.has_job = m.has_gen = true;
+	m.job = p->copy->job;
+	m.gen = p->copy->gen;
+	m.text = (char *)text;
+	m.has_service = m.has_number = m.has_name = s->kind && s->name_len <= sizeof(s->name);
+	m.service = s->kind;
+	m.number = s->number;
+	m.name = (ProtobufCBinaryData){s->name_len, s->name};
+	daemon_send(p->daemon, MOSIX__MSG_TYPE__MSG_PULL_REQUEST, &m.base);
+}
+
+void pulls_ask(const struct pulls *p, const char *why)
+{
+	request(p, why, &(struct service){0});
+}
+
+void pulls_ask_for_call(const struct pulls *p, struct verdict *v, ev_tstamp *asked_at)
+{
+	char text[PULL_TEXT_MAX + sizeof(PULL_WAITS)];
+
+	if (ev_now(event_loop) < *asked_at + ASK_SECONDS)
+		return;
+	snprintf(text, sizeof(text), "%s%s", v->text,
+		 v->must_wait && !v->fallback ? PULL_WAITS : "");
+	request(p, text, &v->service);
+	*asked_at = ev_now(event_loop);
+}
+
+void pulls_ask_for_wish(struct pulls *p)
+{
+	const char *wish = carried_find_wish(p->carried);
+
+	if (!wish || ev_now(event_loop) < p->wished_at + ASK_SECONDS)
+		return;
+	p->wished_at = ev_now(event_loop);
+	pulls_ask(p, wish);
+}
+
+void pulls_note_declined(struct pulls *p, const char *why)
+{
+	const char *wish = carried_find_wish(p->carried);
+
+	p->datagrams.stays |= !strcmp(why, MANY_DATAGRAMS);
+	if (wish && !strcmp(why, wish))
+		carried_give_up(p->carried);
+	if (!strncmp(why, MFS_GATHER_TEXT, strlen(MFS_GATHER_TEXT)))
+		job_mark_set(p->copy->job, JOB_MARK_STAYS, NULL);
+}
+
+void pulls_count_datagram(struct pulls *p)
+{
+	p->datagrams.count++;
+}
+
+bool pulls_limit_datagram(struct pulls *p, struct verdict *ret)
+{
+	if (ev_now(event_loop) >= p->datagrams.until) {
+		p->datagrams.until = ev_now(event_loop) + DATAGRAM_SECONDS;
+		p->datagrams.count = 0;
+		p->datagrams.stays = p->copy->spec->user_placed;
+	}
+	if (p->datagrams.count < DATAGRAMS_MAX)
+		return false;
+	*ret = p->datagrams.stays ? (struct verdict){.kind = VERDICT_GO_ON}
+				  : (struct verdict){.kind = VERDICT_PULL, .text = MANY_DATAGRAMS};
+	return true;
+}

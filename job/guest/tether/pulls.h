@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Asks home to fetch the job (doc/tether.md, "A pull"). Home may ignore a request, so they repeat.
+ */
+#ifndef MOSIX_JOB_GUEST_TETHER_PULLS_H
+#define MOSIX_JOB_GUEST_TETHER_PULLS_H
+
+#include "job/guest/carried/carried.h"
+#include "job/guest/tether/judge.h"
+
+/* The owner sets the first three fields, and leaves the others zeroed. */
+struct pulls {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	struct carried *carried;
+
+	ev_tstamp wished_at;
+	struct {
+		unsigned int count; /* that have gone on after a verdict */
+		bool stays;         /* the job does not come home for too many */
+		ev_tstamp until;    /* when both start again */
+	} datagrams;
+};
+
+void pulls_ask(const struct pulls *p, const char *why);
+/* Asks for a held call, unless it has just done so at *@asked_at. */
+void pulls_ask_for_call(const struct pulls *p, struct verdict *v, ev_tstamp *asked_at);
+/* Likewise for carried_find_wish(). */
+void pulls_ask_for_wish(struct pulls *p);
+/* Takes the reason of a pull that home has declined. */
+void pulls_note_declined(struct pulls *p, const char *why);
+/* True once this process has asked. */
+bool pulls_were_asked(void);
+
+/* Counts a datagram that goes on after a verdict. */
+void pulls_count_datagram(struct pulls *p);
+/*
+ * Returns true if the job has sent too many, and sets @ret. The job then comes home, where nothing
+ * is held. If its user has put it here, or has been told that it cannot come, the datagram goes on.
+ */
+bool pulls_limit_datagram(struct pulls *p, struct verdict *ret);
+
+#endif
