@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Keeps the calls that the tether holds, until they are answered; see tether.h. A thread in such
- * a call can neither handle signals nor be frozen. So a move makes the call start again, and it
- * then arrives as a new one.
- */
+/* Sorts each held call, and leads it to the module that its verdict names; see tether.h. */
 #include "job/guest/tether/tether.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/syscall.h>
@@ -21,13 +16,13 @@
 #include "ckpt/process/far_semaphore.h"
 #include "common/change_log/file.h"
 #include "common/cleanup.h"
-#include "common/fail_point.h"
 #include "common/mfs/job_marks.h"
 #include "common/safe_text.h"
 #include "job/guest/carried/kept_calls.h"
 #include "job/guest/carried/socket_calls.h"
 #include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/tether/call_queue.h"
 #include "job/guest/tether/copy_filter.h"
 #include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/directory_locks.h"
@@ -35,7 +30,6 @@
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/pulls.h"
-#include "job/guest/tether/receiver.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
 
@@ -43,7 +37,6 @@
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
 #define LOG_SECONDS 0.002 /* between two looks at the log of changes */
-#define CALLS_MAX 4096    /* further calls wait in the kernel */
 /* Waiting input is here after these: the deputy learns of the wish, it sends, and we deliver. */
 #define INPUT_ROUND_TRIPS 3
 #define SEARCH_FIRST_SECONDS 0.001
@@ -52,23 +45,6 @@
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
 #define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
 #define LOOKS_AT_KEPT "it looks at an inherited descriptor through /dev/fd or /proc"
-
-struct call {
-	int listener;
-	uint64_t id;     /* the kernel's */
-	uint64_t serial; /* ours, for the judge */
-	struct held_call what;
-	uint64_t address; /* behind its instruction */
-	unsigned int tries;
-	bool is_judged;
-	struct verdict verdict;
-	struct deputy_call for_deputy;
-	struct socket_request *socket; /* or NULL */
-	uint64_t fence;                /* for VERDICT_FLUSH */
-	unsigned int round_trips; /* to the deputy, after which it goes on; 0: it wants a result */
-	ev_tstamp asked_at;
-	struct call *prev, *next;
-};
 
 struct tether {
 	struct job_copy *copy;
@@ -80,12 +56,8 @@ struct tether {
 	struct socket_calls *sockets;
 	struct pulls pulls;
 
-	struct receiver *receiver; /* NULL until the first listener */
+	struct call_queue queue;
 	bool has_lost_listener, has_refused_mapping, has_dialled_out, has_dialled_home;
-	ev_io received;
-	struct call *calls; /* oldest first */
-	size_t call_count;
-	uint64_t last_serial;
 	ev_timer tick;
 	struct change_log *log; /* of the job (doc/files.md), or NULL */
 	ev_timer log_tick;
@@ -105,33 +77,6 @@ static void advance(struct tether *t);
 static void sort_call(struct tether *t, struct call *c);
 
 /* --------------------------------------------------------------------------------- calls */
-
-static void forget(struct tether *t, struct call *c)
-{
-	DL_DELETE(t->calls, c);
-	free(c->socket);
-	free(c);
-	if (t->call_count-- == CALLS_MAX)
-		ev_io_start(event_loop, &t->received);
-}
-
-static bool is_waiting(const struct call *c)
-{
-	return ioctl(c->listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->id) == 0;
-}
-
-/* Ends the wait of @c and forgets it. Returns false if it was not waiting any more. */
-static bool answer(struct tether *t, struct call *c, int64_t result, uint32_t flags)
-{
-	struct seccomp_notif_resp r = {.id = c->id,
-				       .val = MAX(result, 0),
-				       .error = (int32_t)MIN(result, 0),
-				       .flags = flags};
-	const bool taken = ioctl(c->listener, SECCOMP_IOCTL_NOTIF_SEND, &r) == 0;
-
-	forget(t, c);
-	return taken;
-}
 
 /* Returns true while home still lacks some of the log. */
 static bool close_log(struct tether *t)
@@ -161,7 +106,7 @@ static void let_go_on(struct tether *t, struct call *c)
 	}
 	if (c->verdict.is_datagram)
 		pulls_count_datagram(&t->pulls);
-	(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+	(void)call_queue_answer(&t->queue, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
 
 static void refuse_mapping(struct tether *t, struct call *c)
@@ -173,7 +118,7 @@ static void refuse_mapping(struct tether *t, struct call *c)
 			"come home; run them with mosix-run -h",
 			text_make_safe(c->verdict.text));
 	t->has_refused_mapping = true;
-	(void)answer(t, c, -ENODEV, 0);
+	(void)call_queue_answer(&t->queue, c, -ENODEV, 0);
 }
 
 static void judge_again(struct call *c)
@@ -190,21 +135,13 @@ static void decline(struct tether *t, struct call *c)
 	if (c->verdict.must_wait || c->verdict.fallback)
 		return;
 	if (tether_is_ipc_call(c->what.number))
-		(void)answer(t, c, -ENOSYS, 0);
+		(void)call_queue_answer(&t->queue, c, -ENOSYS, 0);
 	else if (c->what.number == SYS_mmap && mapping_may_write(&c->what))
 		refuse_mapping(t, c);
 	else if (!strcmp(c->verdict.text, SHARED_PIPE))
 		judge_again(c);
 	else
 		let_go_on(t, c);
-}
-
-static struct call *find_call(const struct tether *t, uint64_t serial)
-{
-	struct call *c;
-
-	DL_SEARCH_SCALAR(t->calls, c, serial, serial);
-	return c;
 }
 
 /* ------------------------------------------------------------------------------- judging */
@@ -246,7 +183,7 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 	if (c->verdict.kind == VERDICT_GO_ON || c->verdict.kind == VERDICT_LEADS)
 		let_go_on(t, c);
 	else if (c->verdict.kind == VERDICT_DONE)
-		(void)answer(t, c, 0, 0);
+		(void)call_queue_answer(&t->queue, c, 0, 0);
 	else if (c->verdict.kind == VERDICT_REFUSED)
 		refuse_mapping(t, c);
 }
@@ -254,7 +191,7 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 static void on_verdict(void *arg, void *judgement)
 {
 	struct tether *t = arg;
-	struct call *c = find_call(t, t->judged_serial);
+	struct call *c = call_queue_find(&t->queue, t->judged_serial);
 
 	if (c && judgement)
 		carry_out(t, c, judgement);
@@ -379,14 +316,14 @@ static void on_numbered(void *arg, void *answer_of_inspector)
 {
 	const struct stat_outcome *outcome = answer_of_inspector;
 	struct tether *t = arg;
-	struct call *c = find_call(t, t->numbered_serial);
+	struct call *c = call_queue_find(&t->queue, t->numbered_serial);
 
 	if (outcome && outcome->is_spent)
 		inspector_stop(&t->numbers);
 	if (outcome && outcome->error)
 		tether_note_own_numbers(t, outcome->error);
 	if (c && outcome) {
-		(void)answer(t, c, -TETHER_RESTART, 0);
+		(void)call_queue_answer(&t->queue, c, -TETHER_RESTART, 0);
 	} else if (c && ++c->tries == JUDGE_TRIES) {
 		if (c->what.number != SYS_set_tid_address)
 			tether_note_own_numbers(t, -ETIMEDOUT);
@@ -431,7 +368,7 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 		return;
 	pulls_note_declined(&t->pulls, m->text);
 	t->input.stays |= !strcmp(m->text, SHARED_PIPE);
-	DL_FOREACH_SAFE (t->calls, c, next)
+	DL_FOREACH_SAFE (t->queue.calls, c, next)
 		if (c->verdict.kind == VERDICT_PULL && !strcmp(c->verdict.text, m->text))
 			decline(t, c);
 	advance(t);
@@ -441,7 +378,7 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 
 static void start_errand(struct tether *t, const struct call *c)
 {
-	if (!errand_can_start(t->errand) || !is_waiting(c))
+	if (!errand_can_start(t->errand) || !call_is_waiting(c))
 		return;
 	if (c->verdict.kind == VERDICT_CALL)
 		errand_start_call(t->errand, &c->what, &c->for_deputy);
@@ -454,7 +391,7 @@ static void end_round_trip(struct tether *t)
 	struct call *c, *next;
 
 	errand_end(t->errand);
-	DL_FOREACH_SAFE (t->calls, c, next)
+	DL_FOREACH_SAFE (t->queue.calls, c, next)
 		if (c->round_trips && errand_is_for(t->errand, &c->what) && --c->round_trips == 0)
 			let_go_on(t, c);
 }
@@ -464,9 +401,9 @@ static void deliver_result(struct tether *t, const struct errand_result *r)
 	const uint32_t flags = r->is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
 	struct call *c, *next;
 
-	DL_FOREACH_SAFE (t->calls, c, next) {
+	DL_FOREACH_SAFE (t->queue.calls, c, next) {
 		if (errand_is_for(t->errand, &c->what) &&
-		    answer(t, c, flags ? 0 : r->value, flags)) {
+		    call_queue_answer(&t->queue, c, flags ? 0 : r->value, flags)) {
 			errand_end(t->errand);
 			return;
 		}
@@ -509,17 +446,18 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 	c->is_judged = true;
 	c->verdict.kind = VERDICT_CALL;
 	if (!is_for_deputy && c->what.number == FAR_CALL)
-		(void)answer(t, c, -EBADF, 0);
+		(void)call_queue_answer(&t->queue, c, -EBADF, 0);
 	else if (!is_for_deputy)
 		let_go_on(t, c);
 	else if (deputy_call_is_lock(c->what.number))
-		(void)answer(t, c, -ENOLCK, 0);
+		(void)call_queue_answer(&t->queue, c, -ENOLCK, 0);
 	else if (c->for_deputy.kind == LINK_CALL_POST)
-		(void)answer(t, c,
-			     streams_call(t->streams, LINK_CALL_POST, c->for_deputy.args) < 0
-				     ? -FAR_AGAIN
-				     : 0,
-			     0);
+		(void)call_queue_answer(
+			&t->queue, c,
+			streams_call(t->streams, LINK_CALL_POST, c->for_deputy.args) < 0
+				? -FAR_AGAIN
+				: 0,
+			0);
 }
 
 /* Leaves only the locks of directory_locks.h to the judge. */
@@ -575,18 +513,18 @@ static void advance_socket(struct tether *t, struct call *c)
 		 (outcome == -ECONNREFUSED && c->verdict.service.kind == SERVICE_TCP))
 		let_go_on(t, c);
 	else if (outcome != SOCKET_CALL_WAITS)
-		(void)answer(t, c, outcome, 0);
+		(void)call_queue_answer(&t->queue, c, outcome, 0);
 }
 
 static void advance_kept(struct tether *t, struct call *c)
 {
 	int64_t result = 0;
 	const enum kept_call_state state =
-		is_waiting(c) ? kept_call_advance(t->carried, t->copy, &c->what, &result)
-			      : KEPT_CALL_DONE;
+		call_is_waiting(c) ? kept_call_advance(t->carried, t->copy, &c->what, &result)
+				   : KEPT_CALL_DONE;
 
 	if (state == KEPT_CALL_DONE)
-		(void)answer(t, c, result, 0);
+		(void)call_queue_answer(&t->queue, c, result, 0);
 	else if (state == KEPT_CALL_UNMADE)
 		pulls_ask_for_call(&t->pulls, &c->verdict, &c->asked_at);
 }
@@ -595,7 +533,7 @@ static void advance_sockets(struct tether *t)
 {
 	struct call *c, *next;
 
-	DL_FOREACH_SAFE (t->calls, c, next) {
+	DL_FOREACH_SAFE (t->queue.calls, c, next) {
 		if (c->verdict.kind == VERDICT_SOCKET)
 			advance_socket(t, c);
 		else if (c->verdict.kind == VERDICT_KEPT)
@@ -622,7 +560,7 @@ static void advance(struct tether *t)
 	if (job_copy_is_running(t->copy))
 		advance_sockets(t);
 	advance_errand(t);
-	DL_FOREACH (t->calls, c) {
+	DL_FOREACH (t->queue.calls, c) {
 		if (stat_call_is_known(c->what.number) && !c->is_judged)
 			serve_stat_call(t, c);
 		else if (!c->is_judged && !inspector_is_busy(&t->judge))
@@ -633,7 +571,7 @@ static void advance(struct tether *t)
 		else if (c->verdict.kind == VERDICT_PULL)
 			pulls_ask_for_call(&t->pulls, &c->verdict, &c->asked_at);
 	}
-	if (!t->calls && !errand_is_active(t->errand) && !carried_find_wish(t->carried))
+	if (!t->queue.calls && !errand_is_active(t->errand) && !carried_find_wish(t->carried))
 		ev_timer_stop(event_loop, &t->tick);
 	else if (!ev_is_active(&t->tick))
 		ev_timer_again(event_loop, &t->tick);
@@ -642,11 +580,8 @@ static void advance(struct tether *t)
 static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct tether *t = w->data;
-	struct call *c, *next;
 
-	DL_FOREACH_SAFE (t->calls, c, next)
-		if (!is_waiting(c))
-			forget(t, c);
+	call_queue_prune(&t->queue);
 	advance(t);
 }
 
@@ -656,19 +591,9 @@ static void on_log_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	struct call *c, *next;
 
 	ev_timer_stop(loop, w);
-	DL_FOREACH_SAFE (t->calls, c, next)
+	DL_FOREACH_SAFE (t->queue.calls, c, next)
 		if (c->verdict.kind == VERDICT_LOG)
 			let_go_on(t, c);
-}
-
-static void close_listener(struct tether *t, int listener)
-{
-	struct call *c, *next;
-
-	DL_FOREACH_SAFE (t->calls, c, next)
-		if (c->listener == listener)
-			forget(t, c);
-	close(listener);
 }
 
 static void limit_datagrams(struct tether *t, struct call *c)
@@ -715,9 +640,9 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 		trapped_call_note_vain(t->carried, &c->what);
 		if (trapped_call_may_name_kept(t->carried, &c->what))
 			return true;
-		(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+		(void)call_queue_answer(&t->queue, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 	} else if (use == SOCKET_USE_HARMLESS) {
-		(void)answer(t, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
+		(void)call_queue_answer(&t->queue, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 	} else if (use == SOCKET_USE_ACCEPT) {
 		pull_for(c, "accepts a client at", (int)c->what.args[0]);
 		c->verdict.kind = VERDICT_SOCKET;
@@ -733,26 +658,10 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 	return true;
 }
 
-static void add_call(struct tether *t, int listener, const struct seccomp_notif *n)
+static void on_call(void *tether, struct call *c, const struct seccomp_data *data)
 {
-	struct call *c = calloc(1, sizeof(*c));
-
-	if (!c) {
-		(void)ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND,
-			    &(struct seccomp_notif_resp){.id = n->id, .error = -ENOMEM});
-		return;
-	}
-	c->listener = listener;
-	c->id = n->id;
-	c->serial = ++t->last_serial;
-	c->what = (struct held_call){.tid = (pid_t)n->pid, .number = n->data.nr};
-	c->address = n->data.instruction_pointer;
-	memcpy(c->what.args, n->data.args, sizeof(c->what.args));
-	DL_APPEND(t->calls, c);
-	if (++t->call_count == CALLS_MAX)
-		ev_io_stop(event_loop, &t->received);
-	if (!sort_carried(t, c, &n->data))
-		sort_call(t, c);
+	if (!sort_carried(tether, c, data))
+		sort_call(tether, c);
 }
 
 /* Deals with a call that needs no judge. */
@@ -774,56 +683,27 @@ static void sort_call(struct tether *t, struct call *c)
 		judge_for_deputy(t, c);
 }
 
-/* Returns false if nothing has arrived. */
-static bool take_entry(struct tether *t)
+static void on_change(void *tether)
 {
-	struct received entry;
-
-	if (!t->receiver || !receiver_next(t->receiver, &entry))
-		return false;
-	if (entry.is_last)
-		close_listener(t, entry.listener);
-	else
-		add_call(t, entry.listener, &entry.call);
-	return true;
-}
-
-static void on_received(struct ev_loop *loop, ev_io *w, int revents)
-{
-	if (take_entry(w->data))
-		advance(w->data);
+	advance(tether);
 }
 
 void tether_restart_calls(void *tether)
 {
-	struct tether *t = tether;
-	struct call *c, *next;
-
-	do {
-		DL_FOREACH_SAFE (t->calls, c, next)
-			(void)answer(t, c, -TETHER_RESTART, 0);
-	} while (take_entry(t));
+	call_queue_restart(&((struct tether *)tether)->queue);
 }
 
 void tether_listen(void *tether, int fd)
 {
 	struct tether *t = tether;
 
-	if (!t->receiver && (t->receiver = receiver_start())) {
-		ev_io_init(&t->received, on_received, receiver_fd(t->receiver), EV_READ);
-		t->received.data = t;
-		ev_io_start(event_loop, &t->received);
-	}
-	if (t->receiver && FAIL_POINT("guest/listener") == 0 && receiver_add(t->receiver, fd) == 0)
-		return;
-	t->has_lost_listener = true;
-	close(fd);
+	t->has_lost_listener |= !call_queue_listen(&t->queue, fd);
 }
 
 int tether_check(struct tether *t, struct err *e)
 {
 	/* The worker has warned of a restore in which no process has got the filter. */
-	if (!t->receiver)
+	if (!call_queue_has_listened(&t->queue))
 		(void)lose_home_numbers(t);
 	if (!t->has_lost_listener)
 		return 0;
@@ -842,19 +722,10 @@ void tether_open_log(struct tether *t)
 
 int tether_take_over(struct tether *t)
 {
-	struct received last;
-	const struct call *c;
-
-	if (!t->receiver)
+	if (!call_queue_has_listened(&t->queue))
 		return 0;
-	while (take_entry(t))
-		;
-	if (!receiver_restart(t->receiver, &last))
+	if (call_queue_take_over(&t->queue) < 0)
 		return -EAGAIN;
-	DL_SEARCH_SCALAR(t->calls, c, id, last.call.id);
-	if (!c && last.call.pid &&
-	    is_waiting(&(struct call){.listener = last.listener, .id = last.call.id}))
-		add_call(t, last.listener, &last.call);
 	/* The judge has died with the guest, which says nothing about its call. */
 	inspector_stop(&t->judge);
 	advance(t);
@@ -886,6 +757,7 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	ev_timer_init(&t->search, on_search_due, 0, 0);
 	t->tick.data = t->log_tick.data = t->search.data = t;
 	t->carried = carried;
+	t->queue = (struct call_queue){.on_call = on_call, .on_change = on_change, .arg = t};
 	t->pulls = (struct pulls){.copy = copy, .daemon = daemon, .carried = carried};
 	t->sockets = socket_calls_new(carried, streams_lane(streams));
 	t->errand = errand_new(copy, daemon, streams);
