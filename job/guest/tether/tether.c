@@ -391,9 +391,12 @@ static void end_round_trip(struct tether *t)
 	struct call *c, *next;
 
 	errand_end(t->errand);
-	DL_FOREACH_SAFE (t->queue.calls, c, next)
-		if (c->round_trips && errand_is_for(t->errand, &c->what) && --c->round_trips == 0)
+	DL_FOREACH_SAFE (t->queue.calls, c, next) {
+		if (!c->round_trips || !errand_is_for(t->errand, &c->what))
+			continue;
+		if (--c->round_trips == 0)
 			let_go_on(t, c);
+	}
 }
 
 static void deliver_result(struct tether *t, const struct errand_result *r)
