@@ -188,7 +188,7 @@ jumps_out() { # MILLISECONDS MOVE FURTHER-DEED RESULT
 }
 ! campaign || try "it can move after a signal handler has jumped out of such a call" \
 	jumps_out 500 'move || move || move' last 'has not returned.*home.0$'
-! campaign || try "and its next write is not taken for that one" jumps_out 600000 '! move' '$text =~ tr/a/b/' '300000$'
+! campaign || try "and its next write is not taken for that one" jumps_out 600000 '! move' "\$text =~ tr/a/b/" '300000$'
 
 spare_terminal() {
 	gives $'away\nhome' <<-'SH'
