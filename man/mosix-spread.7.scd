@@ -115,8 +115,8 @@ writing. The same holds when it uses System V IPC, a named pipe, UDP on localhos
 If it cannot come, its deputy says so. A child that polls a pipe with other readers comes home too,
 unless it uses *flock*(2).
 
-A child also comes home when it opens a named semaphore. A child that is itself Python stays away with
-the locks that it creates for the start method _fork_, and with up to 64 locks that its pool passes to
+A child also comes home when it opens a named semaphore. Python stays away with the locks that it
+creates for the start method _fork_, and a worker with up to 64 locks that its pool passes to
 it. Opening a further lock of its pool fails, with a message.
 
 Balancing takes a child away again a few seconds after its reason has gone. The child stays while it
@@ -216,8 +216,6 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
 # LIMITS
 
 - The parent job never moves, not even for a drain.
-- If a child starts Python on another node, that Python's pool comes home with the child, and stays
-  there. The child's program then stays at home for its next runs, and their pools spread.
 - *--net*, *--replicas* and parking are refused. The family has no GPU.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
 - A SIGKILL that is not sent by *kill*(2) in the same job hits only the deputy. So does one whose
@@ -227,7 +225,7 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
 - A SIGSTOP just after a SIGKILL may stop the deputy. *wait*(2) then needs a SIGCONT or another SIGKILL.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
 - _/proc_ shows a child only its own processes, and shows the parent job a deputy. For Python,
-  _/proc/PID/environ_ may have a further LD_PRELOAD.
+  _/proc/PID/environ_ may have further variables, such as LD_PRELOAD.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A shared file on standard input may look like a pipe, but *lseek*(2) works on it.
 - A child's output reaches a pipe before its exit, its signals and its unlocks, but maybe after its later changes
