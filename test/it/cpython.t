@@ -1,6 +1,6 @@
 #!/bin/bash
 # Compares CPython's tests of pools with and without --spread. Each program is sent away, and each process of
-# multiprocessing computes until it has left, for at most FORCE_MS (1000).
+# multiprocessing computes until it has left, for at most FORCE_MS (10000). Only one that shares memory may stay.
 # CPYTHON=REGEX picks modules, like 'fork.test_manager', MATCH=GLOB their cases, and LIMIT=SECONDS ends a module.
 # campaign: CPython's tests of multiprocessing and concurrent.futures pass while their processes leave
 # time limit: 3600 s
@@ -37,18 +37,19 @@ run_classes() { # MODULE [PREFIX...]
 
 compare() { # MODULE
 	local places
-	lab sh -u alice n1 sh -c "mkdir -p $folder && : >$folder/places"
+	lab sh -u alice n1 sh -c "mkdir -p $folder && : >$folder/places && : >$folder/places.why"
 	run_classes "$1" >"$test_tmp/plain"
 	[ -z "${MATCH:-}" ] || requires "no case matches" grep -q '^test' "$test_tmp/plain"
 	grep -q '^test' "$test_tmp/plain" || check_failed "the plain run has no cases: $(tail "$test_tmp/log")"
 	lab sh n1 rm -rf /run/mosix/history
-	run_classes "$1" env PYTHONPATH=/srv/cpython PLACES=$folder/places "FORCE_MS=${FORCE_MS:-1000}" \
+	run_classes "$1" env PYTHONPATH=/srv/cpython PLACES=$folder/places "FORCE_MS=${FORCE_MS:-10000}" \
 		mosix-run --spread --send '*' --on 2-3 >"$test_tmp/spread"
 	places=$(lab sh n1 sort $folder/places | uniq -c | xargs)
 	echo "# $(grep -c ' ok$' "$test_tmp/spread") cases pass; processes: ${places:-none}"
 	grep -v ' ok$' "$test_tmp/log" | tail -n 150
+	lab sh n1 cat $folder/places.why
 	diff "$test_tmp/plain" "$test_tmp/spread"
-	assert_match "$places" '^$|away' "where the processes began"
+	assert_match "$places" '^([0-9]+ away( [0-9]+ sharing)?)?$' "where the processes began"
 }
 
 for path in "$layer"/usr/lib/python3.*/test/test_{multiprocessing_{fork,forkserver,spawn},concurrent_futures}/test_*.py; do

@@ -5,6 +5,7 @@ import time
 from multiprocessing.process import BaseProcess
 
 bootstrap = BaseProcess._bootstrap
+os.environ.setdefault("FAMILY", str(os.getpid()))
 
 
 def is_away():
@@ -12,12 +13,27 @@ def is_away():
         return b" / fuse" in mounts.read()
 
 
-def leave_first(*args, **options):
+def shares_memory():
+    with open("/proc/self/maps", "rb") as maps:
+        return any(b" rw-s " in line and b"sem" not in line for line in maps)
+
+
+def find_place():
     give_up = time.process_time() + int(os.environ["FORCE_MS"]) / 1000
-    while not is_away() and time.process_time() < give_up:
+    while not is_away():
+        if shares_memory():
+            return "sharing"
+        if time.process_time() > give_up:
+            os.system('mosixctl explain $FAMILY >>"$PLACES.why" 2>&1')
+            return "home"
         sum(range(2_000_000))
+    return "away"
+
+
+def leave_first(*args, **options):
+    place = find_place()
     with open(os.environ["PLACES"], "ab") as places:
-        places.write(b"away\n" if is_away() else b"home\n")
+        places.write(place.encode() + b"\n")
     return bootstrap(*args, **options)
 
 
