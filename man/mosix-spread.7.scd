@@ -106,7 +106,8 @@ A process stays at home if:
 - it listens at a unix socket, as Python's fork server does;
 - it has threads or has used SEM_UNDO, and a System V semaphore that its user may change has been used
   since it began;
-- it has more than 200 sockets and inherited files, or shares a descriptor above 1023;
+- it has more than 200 sockets or 250 other descriptors, or shares a descriptor above 1023. About 750
+  further pipes of its parent do not count, which suffices for a pool of 370 forked workers;
 - as a new program, it has no standard output or error;
 - it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
 

@@ -124,6 +124,7 @@ static int start_worker(struct engine *en, const char *cgroup, const char *worke
 	if (en->epoll_fd < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sk) < 0)
 		return -errno;
 	_cleanup_fd_ int theirs = sk[1];
+	(void)socket_set_int(sk[0], SOL_SOCKET, SO_SNDBUFFORCE, CARRIED_QUEUE_BYTES);
 	r = stream_new_plain(&s, sk[0]);
 	if (r == 0)
 		r = chan_new(&en->chan, s, CHAN_FRAME_MAX, WORKER_QUEUE_MAX);

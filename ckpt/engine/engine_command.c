@@ -246,9 +246,13 @@ int engine_recv(struct engine *en, int bulk, const uint8_t *key, const struct en
 static int send_inherit(struct engine *en, const struct engine_inherit *in)
 {
 	Worker__Inherit m = WORKER__INHERIT__INIT;
+	int r;
 
 	m.key = as_proto_string(in->key);
-	return engine_command(en, WORKER_INHERIT, &m.base, in->fd);
+	r = engine_command(en, WORKER_INHERIT, &m.base, in->fd);
+	if (r == 0)
+		chan_write(en->chan); /* a channel queues fewer descriptors than a socket */
+	return r;
 }
 
 int engine_restore(struct engine *en, const struct engine_restore *r)

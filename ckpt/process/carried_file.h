@@ -12,14 +12,18 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
-#define CARRIED_MAX 200                  /* of one job */
+#define CARRIED_MAX 800         /* of one job */
+#define CARRIED_SOCKETS_MAX 200 /* of those */
+/* A socket needs this SO_SNDBUF to queue them all. */
+#define CARRIED_QUEUE_BYTES (CARRIED_MAX << 10)
 #define CARRIED_MEMFD "mosix-carried-%u" /* with its index in the list of a dump */
 
 /* The structure has no padding, and goes into messages as it is. */
 struct carried_file {
 	uint64_t device, inode;
 	int32_t pid, number; /* one of its descriptors, on this node */
-	uint32_t is_unique;  /* no other open file has that inode */
+	uint16_t is_unique;  /* no other open file has that inode */
+	uint16_t is_spare;   /* a pipe that the job has only because its parent has it */
 	uint32_t mode;       /* enum carried_mode */
 };
 

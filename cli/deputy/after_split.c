@@ -59,7 +59,7 @@ static const Mosix__Descriptor *find_listed(const Mosix__JobSpec *spec, int fd)
 
 /*
  * Closes what the job has taken along, and notes what we may have to hold for it. It may have
- * opened or closed sockets since the plan was made.
+ * opened or closed sockets since the plan was made, and the plan does not name its spare pipes.
  */
 static bool sort_descriptors(struct run_automatic *a)
 {
@@ -76,8 +76,8 @@ static bool sort_descriptors(struct run_automatic *a)
 		    (f.number <= STDERR_FILENO &&
 		     a->split->stdio[f.number] != MOSIX__STDIO_KIND__STDIO_NULL))
 			continue;
-		if (fstat(f.number, &st) < 0 ||
-		    !(S_ISSOCK(st.st_mode) || (d && d->carried_mode != CARRIED_OWN)))
+		if (fstat(f.number, &st) < 0 || !(S_ISSOCK(st.st_mode) || S_ISFIFO(st.st_mode) ||
+						  (d && d->carried_mode != CARRIED_OWN)))
 			close(f.number);
 		else if (ARRAY_APPEND(a->carried, capacity, a->carried_count, f.number) < 0)
 			return false;

@@ -6,6 +6,8 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 #include <linux/major.h>
 
 #include "ckpt/process/tasks.h"
@@ -16,10 +18,13 @@
 #include "common/fd.h"
 #include "common/files/identity.h"
 #include "common/number.h"
+#include "common/system/proc.h"
 #include "job/carried/private_net.h"
 #include "job/carried/stand_in.h"
+#include "job/link/link.h"
 
 #define STAYS_IN_JOB ((enum carried_mode)0)
+#define DEPUTY_FDS 256 /* that a deputy may need beside the spare pipes */
 
 struct search {
 	struct carriable *found;
@@ -28,6 +33,9 @@ struct search {
 	const Mosix__JobSpec *spec;
 	pid_t deputy;
 	struct snapshot *others; /* the user's other processes on this node; NULL until needed */
+	struct snapshot *parent; /* of the process that is to leave; likewise */
+	uint64_t spare_end;      /* spare pipes have lower numbers */
+	size_t socket_count;
 	bool listens;
 };
 
@@ -214,6 +222,62 @@ static enum carried_mode judge_file(struct search *s, struct holding *h, const s
 	return (is_split && is_locked) || is_shared(s, h) ? CARRIED_KEPT : STAYS_IN_JOB;
 }
 
+/* --------------------------------------------------------------------------- spare pipes */
+
+/* Returns 0 unless the process has more pipes than a job has streams. */
+static uint64_t find_spare_end(struct snapshot *job, pid_t pid)
+{
+	struct rlimit files;
+	size_t pipes = 0;
+
+	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
+		pipes += h->pid == pid && holding_is(h, "pipe:");
+	if (pipes <= LINK_EXTRA_MAX || prlimit(pid, RLIMIT_NOFILE, NULL, &files) < 0)
+		return 0;
+	return MAX(files.rlim_cur, DEPUTY_FDS) - DEPUTY_FDS;
+}
+
+/* The ends of a pipe are R_OK and W_OK. */
+static int find_ends(struct snapshot *s, const char *name)
+{
+	int ends = 0;
+
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, name))
+			ends |= holding_access(h);
+	return ends;
+}
+
+static bool is_in_plan(const struct search *s, struct holding *h)
+{
+	for (size_t i = 0; i < s->spec->n_descriptors; i++)
+		if (holding_is_same_file(h, h->pid, (int)s->spec->descriptors[i]->number))
+			return true;
+	return false;
+}
+
+/*
+ * Each worker of a pool inherits the ends with which its parent watches the older workers. The plan
+ * does not name them, and the parent may have closed its own since.
+ */
+static bool is_spare(struct search *s, struct holding *h)
+{
+	const char *info = (uint64_t)h->number < s->spare_end && holding_is(h, "pipe:")
+				   ? holding_info(h)
+				   : NULL;
+	const int ends = info ? find_ends(s->job, holding_name(h)) : 0;
+	struct proc_stat st;
+
+	if (!info || !(number_after(info, "\nflags:", 8) & O_CLOEXEC) || ends == (R_OK | W_OK) ||
+	    is_output(h) || holding_is_same_file(h, h->pid, STDIN_FILENO))
+		return false;
+	if (s->scope == CARRIABLE_AS_PLANNED)
+		return h->pid == s->spec->split->pid && !is_in_plan(s, h);
+	if (!s->parent && proc_stat(h->pid, &st) == 0)
+		s->parent = snapshot_take_of(&st.parent, 1);
+	return find_ends(s->parent, holding_name(h)) == ends;
+}
+
 /* ---------------------------------------------------------------------------- the search */
 
 static const struct carried_file *find_file(const struct carriable *c, const struct statx *st,
@@ -250,7 +314,7 @@ static void check_plan(const struct search *s)
 	for (size_t i = 0; i < s->spec->n_descriptors; i++)
 		missing += s->spec->descriptors[i]->carried_mode > CARRIED_OWN;
 	for (size_t i = 0; i < s->found->count; i++)
-		missing -= s->found->files[i].mode > CARRIED_OWN;
+		missing -= s->found->files[i].mode > CARRIED_OWN && !s->found->files[i].is_spare;
 	if (missing)
 		err_set(&s->found->obstacle, 0, "has just closed an inherited descriptor");
 }
@@ -262,22 +326,29 @@ static void judge(struct search *s, struct holding *h)
 	struct carriable *c = s->found;
 	enum carried_mode mode = CARRIED_KEPT;
 	struct statx st;
+	bool spare;
 
 	if ((s->scope < CARRIABLE_ALL && !is_socket && !is_blank) || !holding_stat(h, &st) ||
 	    find_file(c, &st, h->pid, h->number))
 		return;
-	if (s->scope == CARRIABLE_AS_PLANNED)
+	spare = is_spare(s, h);
+	if (s->scope == CARRIABLE_AS_PLANNED && !spare)
 		mode = planned_mode(s, h, st.stx_ino);
 	else if (is_socket)
 		mode = judge_socket(s, h, st.stx_ino);
-	else if (!is_blank)
+	else if (!is_blank && !spare)
 		mode = judge_file(s, h, &st);
-	if (mode && c->count == CARRIED_MAX)
+	s->socket_count += mode && mode != CARRIED_KEPT;
+	if (s->socket_count > CARRIED_SOCKETS_MAX)
+		err_set(&c->obstacle, 0, "has more than %d sockets; close some",
+			CARRIED_SOCKETS_MAX);
+	else if (mode && c->count == CARRIED_MAX)
 		err_set(&c->obstacle, 0, "has more than %d sockets and inherited files; close some",
 			CARRIED_MAX);
 	else if (mode)
-		c->files[c->count++] = (struct carried_file){
-			file_dev(&st), st.stx_ino, h->pid, h->number, is_socket || is_blank, mode};
+		c->files[c->count++] =
+			(struct carried_file){file_dev(&st),         st.stx_ino, h->pid, h->number,
+					      is_socket || is_blank, spare,      mode};
 }
 
 /* An epoll set and what it watches must be on the same side, unless others use them too. */
@@ -332,6 +403,8 @@ void carriable_find(struct carriable *ret, enum carriable_scope scope, struct sn
 	*ret = (struct carriable){0};
 	snapshot_hide(NULL, 0);
 	for (struct job_process *p = NULL; scope && snapshot_next_process(job, &p);) {
+		if (scope >= CARRIABLE_FOR_SPLIT)
+			s.spare_end = find_spare_end(job, process_pid(p));
 		for (struct holding *h = NULL;
 		     !*ret->obstacle.text && process_next(p, HOLDS_DESCRIPTOR, &h);)
 			judge(&s, h);
@@ -346,5 +419,6 @@ void carriable_find(struct carriable *ret, enum carriable_scope scope, struct sn
 	if (ret->count)
 		set_traps(&s);
 	snapshot_freep(&s.others);
+	snapshot_freep(&s.parent);
 	snapshot_hide(ret->files, ret->count);
 }

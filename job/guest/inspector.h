@@ -17,7 +17,7 @@
 
 #include "job/guest/job_copy.h"
 
-#define INSPECTOR_DATA_MAX (32u << 10) /* bytes of a question or an answer */
+#define INSPECTOR_DATA_MAX (48u << 10) /* bytes of a question or an answer */
 #define INSPECTOR_SECONDS_MAX 60
 
 /* Gets the answer, or NULL if there is none. It may stop the inspector or ask it again. */

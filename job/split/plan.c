@@ -24,7 +24,7 @@
 #define TOO_MANY "beyond the pipes and files that can travel; close some, or start fewer workers"
 
 struct holders {
-	int own, parent, others; /* for a file, 0 unless they have the same open file */
+	int own, others; /* for a file, 0 unless they have the same open file */
 };
 
 struct planner {
@@ -35,8 +35,6 @@ struct planner {
 	const struct tree *tree; /* what these processes hold counts as its own */
 	struct holders holders[TIES_FDS_MAX];
 	bool maps_written_file;
-	bool merges;
-	int unused[2]; /* the descriptor that stands for the unused outputs, and inputs; or 0 */
 	unsigned int next_pair;
 };
 
@@ -80,8 +78,6 @@ static void note_holder(struct planner *p, struct holding *held)
 		     !is_same_file(p->pid, fd->number, held->pid, held->number)))
 			continue;
 		*(tree_has(p->tree, held->pid) ? &h->own : &h->others) |= holding_access(held);
-		if (held->pid == p->ties->parent)
-			h->parent |= holding_access(held);
 	}
 }
 
@@ -114,13 +110,6 @@ static bool is_stream(const struct tied_fd *fd, const struct holders *h)
 	return fd->number == STDERR_FILENO || (h->others && !(fd->flags & O_APPEND));
 }
 
-/* Each worker of a pool inherits the ends with which its parent watches the older workers. */
-static bool is_left_over(const struct tied_fd *fd, const struct holders *h)
-{
-	return fd->kind == TIED_PIPE && fd->flags & O_CLOEXEC && h->own != BOTH_ENDS &&
-	       h->parent == h->own;
-}
-
 /* Returns the first descriptor that is the same open file as @fd, or the same terminal. */
 static const struct tied_fd *find_original(const struct planner *p, const struct tied_fd *fd)
 {
@@ -151,15 +140,12 @@ static bool plan_standard(struct planner *p, const struct tied_fd *fd, bool on_d
 	       refuse(p, fd, "open in the wrong direction; redirect it");
 }
 
-static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_demand, bool unused)
+static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_demand)
 {
-	int *stand_in = &p->unused[is_input(fd)];
-	const int original = unused && *stand_in ? *stand_in : find_original(p, fd)->number;
+	const int original = find_original(p, fd)->number;
 
 	if (original != fd->number) {
-		add(p, fd,
-		    (struct planned_fd){
-			    .source = (uint32_t)original, .is_copy = true, .unused = unused});
+		add(p, fd, (struct planned_fd){.source = (uint32_t)original, .is_copy = true});
 		return true;
 	}
 	if (fd->kind == TIED_TERMINAL || (fd->flags & O_ACCMODE) == O_RDWR)
@@ -169,12 +155,8 @@ static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_de
 	/* A program may lock or map a file that it has opened itself, so a pipe will not do. */
 	if (fd->kind == TIED_FILE && (!is_input(fd) || fd->flags & O_CLOEXEC))
 		return refuse(p, fd, SHARED);
-	if (unused)
-		*stand_in = fd->number;
 	add(p, fd,
-	    (struct planned_fd){.source = p->next_pair + !is_input(fd),
-				.on_demand = on_demand,
-				.unused = unused});
+	    (struct planned_fd){.source = p->next_pair + !is_input(fd), .on_demand = on_demand});
 	p->next_pair += 2;
 	return true;
 }
@@ -213,32 +195,25 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 		p->plan->append_fds[p->plan->append_count++] = (uint32_t)fd->number;
 	if (fd->number <= STDERR_FILENO)
 		return plan_standard(p, fd, on_demand);
-	return plan_further(p, fd, on_demand, p->merges && is_left_over(fd, h));
-}
-
-static bool plan_all(struct planner *p)
-{
-	*p->plan = (struct plan){0};
-	p->next_pair = LINK_EXTRA;
-	for (size_t i = 0; i < p->ties->fd_count; i++)
-		if (!plan_descriptor(p, &p->ties->fds[i], &p->holders[i]))
-			return false;
-	return true;
+	return plan_further(p, fd, on_demand);
 }
 
 bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *family, size_t count)
 {
-	struct planner p = {
-		.plan = ret, .obstacle = &ret->obstacle, .pid = pid, .ties = t, .tree = &t->tree};
+	struct planner p = {.plan = ret,
+			    .obstacle = &ret->obstacle,
+			    .pid = pid,
+			    .ties = t,
+			    .tree = &t->tree,
+			    .next_pair = LINK_EXTRA};
 
-	*ret->obstacle.text = '\0';
+	*ret = (struct plan){0};
 	if (!note_holders(&p, family, count))
 		return false;
-	if (plan_all(&p))
-		return true;
-	/* A late worker of a large pool has more pipes than a job has streams. */
-	p.merges = true;
-	return t->semaphore_count && plan_all(&p);
+	for (size_t i = 0; i < t->fd_count; i++)
+		if (!plan_descriptor(&p, &t->fds[i], &p.holders[i]))
+			return false;
+	return true;
 }
 
 bool plan_find_carried(struct carriable *ret, const struct tree *t, const Mosix__JobSpec *root)
@@ -260,6 +235,8 @@ static int compare_numbers(const void *a, const void *b)
 bool plan_add_carried(struct plan *p, const struct carriable *c)
 {
 	for (const struct carried_file *f = c->files; f < c->files + c->count; f++) {
+		if (f->is_spare)
+			continue;
 		if (p->fd_count == TIES_FDS_MAX)
 			return err_set(&p->obstacle, false, "has too many descriptors; close some");
 		p->fds[p->fd_count++] = (struct planned_fd){.number = (uint32_t)f->number,
@@ -316,7 +293,7 @@ uint64_t plan_digest(const struct plan *p, const struct ties *t)
 		if (p->stdio[fd] != STDIO_KIND_NULL)
 			named[count++] = fd;
 	for (const struct planned_fd *fd = p->fds; fd < p->fds + p->fd_count; fd++) {
-		const uint64_t facts[] = {fd->source, fd->is_copy, fd->on_demand, fd->unused};
+		const uint64_t facts[] = {fd->source, fd->is_copy, fd->on_demand};
 
 		if (fd->carried_mode)
 			continue;

@@ -7,6 +7,7 @@
  * - Input that others read too is read on demand.
  * - The process gets a terminal of its own.
  * - The deputy holds its sockets, and whatever else it has in common with others (doc/carried.md).
+ *   That includes its parent's pipes, if it has more of them than a job has streams.
  * - What nobody else has moves as in every job. Anything else keeps the process at home.
  *
  * Its descendants may share with other processes only what it has itself.
@@ -27,7 +28,7 @@ struct plan {
 	bool err_to_out;
 	struct planned_fd {
 		uint32_t number, source;
-		bool is_copy, on_demand, unused;
+		bool is_copy, on_demand;
 		uint8_t carried_mode;
 		uint64_t carried_inode;
 	} fds[TIES_FDS_MAX];

@@ -160,6 +160,28 @@ done
 try "and those of concurrent.futures" pool 'concurrent.futures.ProcessPoolExecutor(3)'
 ! campaign || try "and those with more pipes than a job has streams" pool 'multiprocessing.Pool(20)'
 
+# Each process gives its later siblings two pipes. Further pipes stand for 350 more processes.
+late_worker() {
+	gives $'True False True\nfrom the worker' <<-SH
+		ulimit -Sn 1024
+		spread python3 - <<-'PY'
+		import fcntl, multiprocessing as m, os, signal, subprocess, work
+		def last():
+		    work.leave(); fcntl.flock(lock := open("lock", "w"), fcntl.LOCK_EX); lock.close(); first = work.is_away()
+		    log.stdin.write(b"from the worker\\n"); log.stdin.close(); second = work.is_away()
+		    os.symlink(str(os.getpid()), "pid"); work.leave()
+		    print(first, second, work.is_away(), flush=True)
+		for _ in range(700): os.close(os.pipe()[0])
+		for _ in range(20): m.Process(target=signal.pause, daemon=True).start()
+		log = subprocess.Popen("cat >log", shell=True, stdin=subprocess.PIPE)
+		p = m.Process(target=last); p.start()
+		os.system("until [ -L pid ]; do sleep 0.02; done; mosixctl migrate -q \$(readlink pid) n2"); p.join(); log.communicate()
+		PY
+		cat log
+	SH
+}
+try "a worker leaves with hundreds of its parent's pipes, comes home to use one, and leaves again" late_worker
+
 queues() {
 	gives 'False 7 True empty False' <<-'SH'
 		spread python3 - <<-'PY'

@@ -484,6 +484,8 @@ bool carried_may_need_home(const struct carried *c)
 	for (const struct carried_entry *e = NULL; (e = carried_next(c, e));) {
 		const struct socket_facts *f = &e->stand_in.facts;
 
+		if (e->is_spare)
+			continue;
 		if (e->mode != CARRIED_OWN || f->family == AF_UNIX || f->state == SOCKET_BOUND ||
 		    (f->state == SOCKET_LISTENS && socket_name_is_any(&f->local)))
 			return true;

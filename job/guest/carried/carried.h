@@ -21,6 +21,7 @@ struct carried_entry {
 	enum carried_mode mode;
 	bool awaits_peer;   /* the deputy has yet to send the credentials of the socket's peer */
 	bool has_own_flags; /* the job has changed O_NONBLOCK of a shared connection */
+	bool is_spare;      /* see struct carried_file */
 	struct stand_in stand_in; /* only its inode, for CARRIED_KEPT */
 	struct socket_flow flow;  /* of a connection */
 	/* A listener's; socket_calls.h keeps all but the first. */
@@ -46,7 +47,7 @@ void carried_note_event(struct carried *c, const struct inotify_event *event);
 
 uint32_t carried_new_id(struct carried *c);
 /*
- * Adds an entry with the first five fields of @model and a stand-in for @facts, and returns the
+ * Adds an entry with the first six fields of @model and a stand-in for @facts, and returns the
  * job's end or a negative errno. With a @listener it returns 0, and the job must accept its end
  * there.
  */

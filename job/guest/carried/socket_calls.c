@@ -55,7 +55,12 @@ struct socket_calls *socket_calls_new(struct carried *carried, struct lane *lane
 
 static bool has_room(const struct socket_calls *s)
 {
-	return carried_count(s->carried) + s->asked_count < CARRIED_MAX;
+	size_t sockets = s->asked_count;
+
+	for (const struct carried_entry *e = NULL; (e = carried_next(s->carried, e));)
+		sockets += e->mode != CARRIED_KEPT;
+	return sockets < CARRIED_SOCKETS_MAX &&
+	       carried_count(s->carried) + s->asked_count < CARRIED_MAX;
 }
 
 /* Takes a LANE_RESULT. Returns as carried_add() does. */

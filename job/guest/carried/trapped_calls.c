@@ -15,7 +15,7 @@
 
 #define SAMPLED_CALLS 64
 #define RISKY_CALLS_MAX 2048
-#define BIT(signal) (UINT64_C(1) << ((signal)-1))
+#define BIT(signal) (UINT64_C(1) << ((signal) - 1))
 /* These come by themselves, again and again. */
 #define RECURRING_SIGNALS \
 	(BIT(SIGALRM) | BIT(SIGVTALRM) | BIT(SIGPROF) | BIT(SIGCHLD) | BIT(SIGIO) | ~(BIT(34) - 1))
@@ -111,7 +111,12 @@ bool trapped_call_may_name_kept(const struct carried *c, const struct held_call 
 
 bool trapped_call_takes_turn(const struct carried *c, const struct held_call *call)
 {
-	return call->number == SYS_flock && (uint32_t)call->args[1] == LOCK_EX && has_kept(c);
+	if (call->number != SYS_flock || (uint32_t)call->args[1] != LOCK_EX)
+		return false;
+	for (const struct carried_entry *e = NULL; (e = carried_next(c, e));)
+		if (e->mode == CARRIED_KEPT && !e->is_spare)
+			return true;
+	return false;
 }
 
 static const struct carried_entry *find_socket(const struct carried *c,

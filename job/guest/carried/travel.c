@@ -18,12 +18,14 @@
 #include "job/guest/family/borrowed.h"
 
 #define BUSY "it is opening or closing a connection; try again in a moment"
+#define ITEM_HAS_OWN_FLAGS 1
+#define ITEM_IS_SPARE 2
 
 /* All that the next copy must know of one descriptor. */
 struct item {
 	int32_t home_fd;
 	enum carried_mode mode;
-	bool has_own_flags;
+	bool has_own_flags, is_spare;
 	struct socket_facts facts;
 	int real;     /* at home, until the job runs */
 	char key[32]; /* for criu */
@@ -84,7 +86,8 @@ static int arrive(struct travel *t, const struct item *i)
 					    .home_fd = i->home_fd,
 					    .mode = i->mode,
 					    .awaits_peer = true,
-					    .has_own_flags = i->has_own_flags};
+					    .has_own_flags = i->has_own_flags,
+					    .is_spare = i->is_spare};
 	const struct timespec times[2] = {{KEPT_ATIME_SECONDS, i->home_fd}};
 	const uint8_t mode = (uint8_t)i->mode;
 	_cleanup_fd_ int fd = -1;
@@ -166,11 +169,14 @@ static int unpack_one(struct travel *t, struct unpacker *u, uint32_t index,
 		      struct engine_inherit *ret)
 {
 	struct item *i = &t->items[index];
+	uint8_t flags;
 	int fd;
 
 	i->home_fd = (int32_t)unpack_u32(u);
 	i->mode = (enum carried_mode)unpack_u8(u);
-	i->has_own_flags = unpack_bool(u);
+	flags = unpack_u8(u);
+	i->has_own_flags = flags & ITEM_HAS_OWN_FLAGS;
+	i->is_spare = flags & ITEM_IS_SPARE;
 	unpack_copy(u, &i->facts, sizeof(i->facts));
 	fd = u->failed ? -EPROTO : arrive(t, i);
 	if (fd < 0)
@@ -278,6 +284,8 @@ static void on_hatch(void *arg, uint32_t id, int32_t value, const struct socket_
 	if (id != t->attempt)
 		return;
 	hatch = deputy_fds_copy(value);
+	if (is_hatch(hatch))
+		(void)socket_set_int(hatch, SOL_SOCKET, SO_SNDBUFFORCE, CARRIED_QUEUE_BYTES);
 	for (const struct carried_file *f = t->found.files; f < t->found.files + t->found.count;
 	     f++) {
 		_cleanup_fd_ int fd = tasks_copy_fd(f->pid, f->number);
@@ -299,7 +307,8 @@ static int describe(struct travel *t, const struct carried_file *f, struct item 
 	_cleanup_fd_ int fd = is_socket ? tasks_copy_fd(f->pid, f->number) : -1;
 	struct carried_entry *e = carried_find_inode(t->carried, f->inode, is_socket);
 
-	*ret = (struct item){.home_fd = f->number, .mode = (enum carried_mode)f->mode};
+	*ret = (struct item){
+		.home_fd = f->number, .mode = (enum carried_mode)f->mode, .is_spare = f->is_spare};
 	if (is_socket && !socket_facts_read(fd, &ret->facts))
 		return err_set(
 			why, -ENOTSUP,
@@ -311,6 +320,7 @@ static int describe(struct travel *t, const struct carried_file *f, struct item 
 		return err_set(why, -EBUSY, BUSY);
 	ret->home_fd = e->home_fd;
 	ret->mode = e->mode;
+	ret->is_spare = e->is_spare;
 	ret->has_own_flags =
 		e->has_own_flags || ret->facts.is_nonblocking != e->stand_in.facts.is_nonblocking;
 	return !e->flow.id || socket_flow_settle(&e->flow, fd) ? 0 : -EAGAIN;
@@ -377,7 +387,8 @@ void travel_pack(const struct travel *t, struct packer *p)
 	for (const struct item *i = t->items; i < t->items + t->found.count; i++) {
 		pack_u32(p, (uint32_t)i->home_fd);
 		pack_u8(p, (uint8_t)i->mode);
-		pack_u8(p, i->has_own_flags);
+		pack_u8(p, (i->has_own_flags ? ITEM_HAS_OWN_FLAGS : 0) |
+				   (i->is_spare ? ITEM_IS_SPARE : 0));
 		pack_raw(p, &i->facts, sizeof(i->facts));
 	}
 }

@@ -53,7 +53,6 @@ static void set_descriptors(struct parts *p, struct plan *plan)
 					       : MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM;
 		d->source = plan->fds[i].source;
 		d->has_on_demand = d->on_demand = plan->fds[i].on_demand;
-		d->has_unused = d->unused = plan->fds[i].unused;
 		d->has_carried_mode = d->has_carried_inode = plan->fds[i].carried_mode != 0;
 		d->carried_mode = plan->fds[i].carried_mode;
 		d->carried_inode = plan->fds[i].carried_inode;

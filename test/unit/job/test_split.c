@@ -277,7 +277,7 @@ static void test_terminal(void **state)
 	assert_true(START(-1, -1, -1, tty) && !make_plan());
 }
 
-static void test_large_pool(void **state)
+static void test_many_pipes(void **state)
 {
 	int fds[STDIO_PIPES_MAX + 1] = {-1, -1, -1}, p[2];
 
@@ -287,12 +287,8 @@ static void test_large_pool(void **state)
 		fds[i] = p[1];
 	}
 	child_flags = O_CLOEXEC;
-	assert_true(start(fds, STDIO_PIPES_MAX) && make_plan() && !plan.fds[0].unused);
+	assert_true(start(fds, STDIO_PIPES_MAX) && make_plan());
 	assert_true(start(fds, STDIO_PIPES_MAX + 1) && !make_plan());
-	ties.semaphore_count = 1;
-	assert_true(make_plan() && plan.fd_count == LINK_EXTRA_MAX + 1);
-	for (size_t i = 1; i < plan.fd_count; i++)
-		assert_true(plan.fds[i].unused && plan.fds[i].is_copy && plan.fds[i].source == 3);
 }
 
 static void test_digest(void **state)
@@ -330,7 +326,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_files, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_objects, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_terminal, setup, teardown),
-		cmocka_unit_test_setup_teardown(test_large_pool, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_many_pipes, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_digest, setup, teardown),
 	};
 
