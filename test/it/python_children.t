@@ -133,6 +133,22 @@ without_library() {
 }
 try "if that cannot execute itself again, it runs on and comes home for its lock" without_library
 
+# The filter kills at an execve() with any other address of the path, as those of online judges do.
+sandboxed() {
+	gives '0' <<-'PY'
+		import ctypes, struct
+		if not is_child: child("outer"); exit()
+		if sys.argv[1] == "outer": print(subprocess.call([sys.argv[0], "box"])); exit()
+		c, path = ctypes.CDLL(None), ctypes.create_string_buffer(b"/usr/bin/python3")
+		code = [(0x20, 0, 0, 0), (0x15, 0, 3, 59), (0x20, 0, 0, 16), (0x15, 1, 0, ctypes.addressof(path) % 2**32),
+		        (6, 0, 0, 0x80000000), (6, 0, 0, 0x7fff0000)]
+		text = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *i) for i in code))
+		assert not c.prctl(22, 2, struct.pack("HP", len(code), ctypes.addressof(text)))
+		c.execv(path, (ctypes.c_char_p * 3)(b"python3", b"-cpass"))
+	PY
+}
+try "one with a seccomp filter of its own does not try that" sandboxed
+
 spawned_pool() {
 	gives "away {'home'}" <<-'PY'
 		if __name__ == "__main__":

@@ -294,7 +294,8 @@ static void serve_shim(const struct caller *c, uint64_t shim)
 
 /*
  * Most children have no watcher, and it is too late for LD_PRELOAD now. But the program has run
- * none of its code, so it can begin again. Returns false if it need not, or cannot.
+ * none of its code, so it can begin again, unless a seccomp filter of its own might kill it for an
+ * execve(). Returns false if it need not, or cannot.
  */
 static bool restart_python(struct caller *c)
 {
@@ -309,7 +310,7 @@ static bool restart_python(struct caller *c)
 		return false;
 	}
 	if (!copy->spec->automatic || !job_copy_carries(copy) || !preload_is_missing(pid) ||
-	    !likeness_has_same_rights(pid, copy->init, copy->spec->uid))
+	    !likeness_is_ordinary(pid, copy->init, copy->spec->uid))
 		return false;
 	r = traced_call_stop(&c->thread, copy->init);
 	if (r < 0)
