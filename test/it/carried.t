@@ -155,6 +155,25 @@ stuck_fifo() { # BYTES-READ RESULT
 ! campaign || try "it writes 16 MiB to a named pipe" stuck_fifo '16 << 20' 0
 ! campaign || try "and gets SIGPIPE if the reader leaves meanwhile" stuck_fifo 5000 13
 
+stuck_crowd() {
+	local kib
+	lab sh n1 rm -f /tmp/carried.{full,go}
+	forwards True <<-'PY' &
+		pairs, big = [socket.socketpair() for _ in range(10)], os.urandom(16 << 20)
+		def work():
+		    threads = [threading.Thread(target=os.writev, args=(b.fileno(), [big[:99999], memoryview(big)[99999:]])) for _, b in pairs]
+		    [t.start() for t in threads]; [t.join() for t in threads]
+		pinned(work); [a.recv(1, socket.MSG_PEEK) for a, _ in pairs]; mark("/tmp/carried.full"); await_file("/tmp/carried.go")
+		print(all(a.recv(len(big), socket.MSG_WAITALL) == big for a, _ in pairs)); os.wait()
+	PY
+	wait_for 60 lab sh n1 test -e /tmp/carried.full
+	kib=$(lab sh n2 ps -C mosix-guest -o rss= | sort -n | tail -n 1)
+	lab sh n1 touch /tmp/carried.go
+	wait $!
+	assert_eq "$((kib > 120000 ? kib : 0))" 0
+}
+! campaign || try "the guest keeps no copy of each long write that waits" stuck_crowd
+
 stuck_dialogue() {
 	forwards '400 away' <<-'PY'
 		a, b = socket.socketpair()

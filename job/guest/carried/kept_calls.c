@@ -25,6 +25,7 @@
 #include "job/guest/event_loop.h"
 
 #define COPY_MS 5000
+#define COPIES_MAX (2 * LANE_PAYLOAD_MAX) /* bytes; further writes are copied piece by piece */
 #define PAUSE_SECONDS 0.2
 #define RESULT_MS 5000 /* for which a move waits until an interrupted call starts again */
 /* No event says that a call would no longer wait, so we ask again after a part of its wait. */
@@ -57,8 +58,8 @@ struct errand {
 	ev_tstamp progressed_at, retries_at;
 	ev_tstamp seen_at;  /* its thread was still in the call */
 	bool is_resumed;    /* its output has not been compared since */
-	struct fifo output; /* all that it is to write */
-	size_t written;
+	struct fifo output; /* all that it is to write, unless limit_copies() has dropped it */
+	size_t len, written;
 	struct fifo answer; /* what it has read */
 	struct errand *prev, *next;
 };
@@ -66,6 +67,7 @@ struct errand {
 /* This is shared with the child that fills it. */
 struct output {
 	const struct errand *errand;
+	size_t skip, most; /* choose the bytes to copy */
 	size_t len;
 	uint8_t bytes[LANE_PAYLOAD_MAX];
 };
@@ -112,9 +114,15 @@ static int copy_out(void *output)
 	if (memory < 0 || count > IOV_MAX)
 		return -EINVAL;
 	for (size_t i = 0; i < count; i++) {
+		size_t skip;
+
 		if (is_vector && pread(memory, part, sizeof(part),
 				       (off_t)(e->what.args[1] + i * sizeof(part))) != sizeof(part))
 			return -EFAULT;
+		skip = MIN(o->skip, part[1]);
+		o->skip -= skip;
+		part[0] += skip;
+		part[1] = MIN(part[1] - skip, o->most - o->len);
 		if (part[1] > sizeof(o->bytes) - o->len ||
 		    pread(memory, o->bytes + o->len, part[1], (off_t)part[0]) != (ssize_t)part[1])
 			return -EFAULT;
@@ -138,8 +146,8 @@ static int copy_in(void *errand)
 			      is_from_shim(&e->what) ? a[2] - inode_at : a[1]);
 }
 
-/* Appends what the call is to write. Returns false if that cannot be read. */
-static bool read_output(const struct errand *e, struct fifo *into)
+/* Appends up to @most of the bytes that the call is to write. Returns false if it cannot. */
+static bool read_output(const struct errand *e, size_t skip, size_t most, struct fifo *into)
 {
 	const struct shape *s = shape_of(&e->what);
 	struct output *o;
@@ -153,6 +161,8 @@ static bool read_output(const struct errand *e, struct fifo *into)
 	if (o == MAP_FAILED)
 		return false;
 	o->errand = e;
+	o->skip = skip;
+	o->most = most;
 	is_read = child_call("mosix-copy", copy_out, o, COPY_MS) == 0 &&
 		  fifo_put(into, o->bytes, o->len, LANE_PAYLOAD_MAX) == 0;
 	munmap(o, sizeof(*o));
@@ -163,7 +173,19 @@ static size_t next_piece_bytes(const struct errand *e)
 {
 	const bool is_stream = e->written || e->outcome == LANE_FORWARDED_WAITS_FOR_ROOM;
 
-	return MIN(e->output.len - e->written, is_stream ? LANE_OUTPUT_WINDOW : LANE_PAYLOAD_MAX);
+	return MIN(e->len - e->written, is_stream ? LANE_OUTPUT_WINDOW : LANE_PAYLOAD_MAX);
+}
+
+/* No limit of the job counts our memory, and any number of its threads may wait in a write. */
+static void limit_copies(struct errand *latest)
+{
+	const struct errand *e;
+	size_t bytes = 0;
+
+	DL_FOREACH (errands, e)
+		bytes += e->output.len;
+	if (bytes > COPIES_MAX)
+		fifo_clear(&latest->output);
 }
 
 static void on_result(void *errand, uint32_t id, int32_t value, const struct socket_facts *unused)
@@ -189,11 +211,12 @@ static void on_result(void *errand, uint32_t id, int32_t value, const struct soc
 		e->retries_at += MIN(RETRY_FIRST_SECONDS + (now - e->progressed_at) / RETRY_SHARE,
 				     RETRY_LAST_SECONDS);
 	}
-	has_more = e->result == (int64_t)sent && e->written < e->output.len;
+	has_more = e->result == (int64_t)sent && e->written < e->len;
 	e->state =
 		has_more || value == LANE_FORWARDED_WAITS || value == LANE_FORWARDED_WAITS_FOR_ROOM
 			? KEPT_CALL_UNMADE
 			: KEPT_CALL_DONE;
+	limit_copies(e);
 }
 
 static const struct carried_entry *find_entry(const struct errand *e)
@@ -213,6 +236,26 @@ static const struct carried_entry *find_entry(const struct errand *e)
 		       : carried_find_inode(e->carried, number_after(info, "\nino:", 10), false);
 }
 
+/* Returns false if the piece cannot be read. */
+static bool send_piece(struct errand *e)
+{
+	_cleanup_(fifo_clear) struct fifo piece = {0};
+	size_t len;
+
+	if (!e->len && !read_output(e, 0, SIZE_MAX, &e->output))
+		return false;
+	e->len = MAX(e->len, e->output.len);
+	len = next_piece_bytes(e);
+	if (!len)
+		return true;
+	if (!e->output.len && (!read_output(e, e->written, len, &piece) || piece.len != len))
+		return false;
+	carried_send_payload(e->carried,
+			     piece.len ? fifo_data(&piece) : fifo_data(&e->output) + e->written,
+			     len);
+	return true;
+}
+
 static void ask(struct errand *e, const struct shape *s)
 {
 	const uint64_t *a = e->what.args;
@@ -220,14 +263,12 @@ static void ask(struct errand *e, const struct shape *s)
 	const struct carried_entry *entry = find_entry(e);
 
 	e->retries_at = ev_now(event_loop) + RETRY_LAST_SECONDS;
-	if (!entry && e->written)
-		e->state = KEPT_CALL_DONE; /* another thread has closed it */
-	if (!entry || (!e->output.len && !read_output(e, &e->output)))
+	if (!entry || !send_piece(e)) {
+		if (e->written)
+			e->state = KEPT_CALL_DONE; /* another thread has closed or unmapped it */
 		return;
+	}
 	e->state = KEPT_CALL_ASKED;
-	if (e->output.len)
-		carried_send_payload(e->carried, fifo_data(&e->output) + e->written,
-				     next_piece_bytes(e));
 	carried_ask(e->carried, (struct lane_record){LANE_FORWARD, entry->id, 0, &f, sizeof(f)},
 		    on_result, e);
 }
@@ -256,7 +297,7 @@ static bool has_other_output(const struct errand *e)
 {
 	_cleanup_(fifo_clear) struct fifo now = {0};
 
-	return e->output.len && read_output(e, &now) &&
+	return e->output.len && read_output(e, 0, SIZE_MAX, &now) &&
 	       (now.len != e->output.len ||
 		memcmp(fifo_data(&now), fifo_data(&e->output), now.len) != 0);
 }
