@@ -226,7 +226,8 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
 - A SIGSTOP just after a SIGKILL may stop the deputy. *wait*(2) then needs a SIGCONT or another SIGKILL.
 - To its relatives at home, a descendant that has left may seem to live a second longer than it does.
 - _/proc_ shows a child only its own processes, and shows the parent job a deputy. For Python,
-  _/proc/PID/environ_ may have further variables, such as LD_PRELOAD.
+  _/proc/PID/environ_ may have further variables, such as LD_PRELOAD. A Python that a child starts
+  prints the warnings of *ld.so*(8) twice.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A shared file on standard input may look like a pipe, but *lseek*(2) works on it.
 - A child's output reaches a pipe before its exit, its signals and its unlocks, but maybe after its later changes
