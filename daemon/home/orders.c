@@ -72,27 +72,38 @@ void job_send_signals(struct job *j)
 		send_pending_signal(j, i);
 }
 
+bool job_has_stopped_deputy(const struct job *j)
+{
+	struct proc_stat st;
+
+	return j->deputy.pidfd >= 0 && proc_stat(j->deputy.pid, &st) == 0 &&
+	       st.start == j->deputy.start && st.state == 'T';
+}
+
+bool job_wake_deputy(const struct job *j, bool continues_job)
+{
+	siginfo_t info = {.si_signo = SIGCONT, .si_code = SI_QUEUE};
+
+	info.si_int = continues_job ? 0 : DEPUTY_STAY_AWAKE;
+	return j->deputy.pidfd >= 0 && pidfd_send_signal(j->deputy.pidfd, SIGCONT, &info, 0) == 0;
+}
+
 /* A deputy that stops just as it is killed discards the SIGCONT that comes with the kill. */
 static bool wake_if_killed(const struct job *j)
 {
-	siginfo_t info = {.si_signo = SIGCONT, .si_code = SI_QUEUE};
 	_cleanup_free_ char *status = NULL;
 
-	info.si_int = DEPUTY_STAY_AWAKE;
 	return j->spec->automatic && family_helper_is_deputy(j->deputy.pid) &&
 	       proc_read(j->deputy.pid, "status", &status) == 0 &&
 	       number_after(status, "\nShdPnd:", 16) >> (DEPUTY_KILL_SIGNAL - 1) & 1 &&
-	       pidfd_send_signal(j->deputy.pidfd, SIGCONT, &info, 0) == 0;
+	       job_wake_deputy(j, false);
 }
 
 void job_forward_deputy_stop(struct job *j)
 {
 	Mosix__GuestSignal m;
-	struct proc_stat st;
 
-	if (!job_is_under_way(j) || j->deputy.pidfd < 0)
-		return;
-	if (proc_stat(j->deputy.pid, &st) < 0 || st.start != j->deputy.start || st.state != 'T')
+	if (!job_is_under_way(j) || !job_has_stopped_deputy(j))
 		return;
 	if (wake_if_killed(j) || job_is_frozen(j, LIFE_STOPPED))
 		return;

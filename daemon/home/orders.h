@@ -19,6 +19,9 @@ void job_send_signals(struct job *j);
  * and repeats the signal until the job has stopped. The deputy itself continues the job.
  */
 void job_forward_deputy_stop(struct job *j);
+bool job_has_stopped_deputy(const struct job *j);
+/* Sends it SIGCONT. Returns false if the job has no deputy. */
+bool job_wake_deputy(const struct job *j, bool continues_job);
 /* Sends the job's settings (GuestSettings) to the node where it runs. */
 void job_send_settings(const struct job *j);
 /* Resends the settings of all jobs to their nodes. Call it when "mosixctl stay" changes. */

@@ -147,4 +147,16 @@ all_were_counted() {
 		"counted$(for i in 1 2 3 4; do printf ' %s' "$(grep -cx $i "$sent")"; done)" "the job's count"
 }
 try "the job ends and has counted all signals" all_were_counted
+
+# shellcheck disable=SC2016
+after_stop() { # SIGNAL STATUS
+	assert_eq "$(lab sh -u alice n1 timeout -s KILL 60 bash -c 'cd "$(mktemp -d)"
+		mosix-run -n n2 sh -c ": >ready; until [ -e go ]; do sleep 0.02; done" </dev/null >/dev/null 2>&1 &
+		until [ -e ready ]; do sleep 0.02; done
+		mosixctl kill -STOP $!
+		until grep -q "^State:.T" /proc/$!/status; do sleep 0.02; done
+		: >go; mosixctl kill -$0 $!; wait $! 2>/dev/null; echo $?; rm -r "$PWD"' "$1")" "$2" "the status of mosix-run"
+}
+try "mosixctl continues a job that it has stopped, and its mosix-run" after_stop CONT 0
+try "if it kills that job, its mosix-run ends too" after_stop KILL 137
 try "nothing is left" wait_for 10 no_leftovers
