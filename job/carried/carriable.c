@@ -82,6 +82,12 @@ static bool is_output(struct holding *h)
 
 /* ------------------------------------------------------------------------------- sockets */
 
+/* The stand-in of a shared connection would deny that input waits, as in FIONREAD. */
+static bool is_only_output(struct holding *h)
+{
+	return is_output(h) && !holding_is_same_file(h, h->pid, STDIN_FILENO);
+}
+
 /* Returns the job's descriptor of the other end of a connection, or NULL. */
 static struct holding *find_peer(const struct search *s, uint32_t inode)
 {
@@ -150,8 +156,8 @@ static enum carried_mode judge_socket(struct search *s, struct holding *h, uint6
 			       : STAYS_IN_JOB;
 	}
 	if (is_shared(s, h))
-		return is_connection && f.family == AF_UNIX && is_output(h) ? CARRIED_SHARED
-									    : CARRIED_KEPT;
+		return is_connection && f.family == AF_UNIX && is_only_output(h) ? CARRIED_SHARED
+										 : CARRIED_KEPT;
 	if (is_connection)
 		return judge_connection(s, fd, &f, inode);
 	/* A server at a unix socket often forks workers, which leave best from the parent job. */
