@@ -82,10 +82,10 @@ static bool is_output(struct holding *h)
 
 /* ------------------------------------------------------------------------------- sockets */
 
-/* The stand-in of a shared connection would deny that input waits, as in FIONREAD. */
-static bool is_only_output(struct holding *h)
+/* The tether would miss a question about input on the number of an output (traps.h). */
+static bool is_input_or_output(struct holding *h)
 {
-	return is_output(h) && !holding_is_same_file(h, h->pid, STDIN_FILENO);
+	return is_output(h) != holding_is_same_file(h, h->pid, STDIN_FILENO);
 }
 
 /* Returns the job's descriptor of the other end of a connection, or NULL. */
@@ -156,7 +156,7 @@ static enum carried_mode judge_socket(struct search *s, struct holding *h, uint6
 			       : STAYS_IN_JOB;
 	}
 	if (is_shared(s, h))
-		return is_connection && f.family == AF_UNIX && is_only_output(h) ? CARRIED_SHARED
+		return is_connection && f.family == AF_UNIX && is_input_or_output(h) ? CARRIED_SHARED
 										 : CARRIED_KEPT;
 	if (is_connection)
 		return judge_connection(s, fd, &f, inode);

@@ -7,12 +7,13 @@
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 #include <linux/seccomp.h>
 
 #include "common/array.h"
 #include "job/carried/filter_words.h"
 
-#define RANGES_MAX 32 /* of both sets together */
+#define RANGES_MAX 32 /* of all sets together */
 #define READING_CALLS 6
 
 /* These take a descriptor first. The first READING_CALLS read from it. */
@@ -82,6 +83,8 @@ static const uint16_t calls[] = {
 	SYS_pidfd_send_signal,
 };
 
+static const uint16_t input_calls[] = {SYS_ioctl, SYS_fcntl, SYS_dup, SYS_dup2, SYS_dup3};
+
 /* The filter holds these whatever their descriptors are. All but the last read from @first. */
 static const struct {
 	uint16_t number;
@@ -101,7 +104,7 @@ static const struct {
 };
 
 _Static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) +
-			       ARRAY_SIZE(path_calls) + 2 * RANGES_MAX + 18 <=
+			       ARRAY_SIZE(path_calls) + ARRAY_SIZE(input_calls) + 2 * RANGES_MAX + 24 <=
 		       TRAPS_LENGTH_MAX,
 	       "the longest filter");
 
@@ -140,9 +143,19 @@ bool traps_exist(const struct traps *t)
 	return memcmp(t, &(struct traps){0}, offsetof(struct traps, holds_polls)) != 0;
 }
 
+/* Shells duplicate their outputs all the time, and those calls must not fail with EINTR. */
+static void find_inputs(const struct traps *t, uint8_t ret[TRAPS_NUMBER_END / NBBY])
+{
+	memcpy(ret, t->shared, sizeof(t->shared));
+	ret[0] &= (uint8_t)~(1u << STDOUT_FILENO | 1u << STDERR_FILENO);
+}
+
 bool traps_fit(const struct traps *t)
 {
-	return count_ranges(t->kept) + count_ranges(t->shared) <= RANGES_MAX;
+	uint8_t inputs[sizeof(t->shared)];
+
+	find_inputs(t, inputs);
+	return count_ranges(t->kept) + count_ranges(t->shared) + count_ranges(inputs) <= RANGES_MAX;
 }
 
 static void put(struct sock_filter **to, struct sock_filter instruction)
@@ -152,15 +165,15 @@ static void put(struct sock_filter **to, struct sock_filter instruction)
 
 #define PUT(to, ...) put(to, (struct sock_filter)__VA_ARGS__)
 
-/* Holds mmap() and the first @count calls if their descriptor is in @set. */
-static void put_set(struct sock_filter **to, const uint8_t *set, size_t count)
+/* Holds mmap() and the first @count of @numbers if their descriptor is in @set. */
+static void put_set(struct sock_filter **to, const uint8_t *set, const uint16_t *numbers, size_t count)
 {
 	size_t left = 2 * count_ranges(set); /* instructions before the one that holds */
 
 	if (!left)
 		return;
 	for (size_t i = 0; i < count; i++)
-		PUT(to, SKIP(BPF_JEQ, calls[i], (uint8_t)(count - i + 2), 0));
+		PUT(to, SKIP(BPF_JEQ, numbers[i], (uint8_t)(count - i + 2), 0));
 	PUT(to, SKIP(BPF_JEQ, SYS_mmap, 0, (uint8_t)(left + 5)));
 	PUT(to, LOAD(args[4]));
 	PUT(to, SKIP(BPF_JGE, 0, 1, 1));
@@ -177,6 +190,7 @@ size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MA
 {
 	const size_t count = ARRAY_SIZE(double_calls) - !t->holds_polls;
 	const size_t paths = count_ranges(t->kept) ? ARRAY_SIZE(path_calls) : 0;
+	uint8_t inputs[sizeof(t->shared)];
 	struct sock_filter *to = ret;
 
 	if (!traps_exist(t))
@@ -192,8 +206,10 @@ size_t traps_build(const struct traps *t, struct sock_filter ret[TRAPS_LENGTH_MA
 		PUT(&to,
 		    SKIP(BPF_JEQ, double_calls[i - 1].number, (uint8_t)(count - i), i == count));
 	PUT(&to, HOLD);
-	put_set(&to, t->kept, ARRAY_SIZE(calls));
-	put_set(&to, t->shared, READING_CALLS);
+	put_set(&to, t->kept, calls, ARRAY_SIZE(calls));
+	put_set(&to, t->shared, calls, READING_CALLS);
+	find_inputs(t, inputs);
+	put_set(&to, inputs, input_calls, ARRAY_SIZE(input_calls));
 	return (size_t)(to - ret);
 }
 
@@ -223,6 +239,15 @@ int traps_find_path(int number)
 	return -1;
 }
 
+static bool concerns_input(const struct held_call *call)
+{
+	const uint32_t fd = (uint32_t)call->args[0];
+
+	if (call->number == SYS_ioctl)
+		return (uint32_t)call->args[1] == FIONREAD;
+	return traps_is_duplication(call) && fd != STDOUT_FILENO && fd != STDERR_FILENO;
+}
+
 struct trapped_use traps_find_use(const struct held_call *call)
 {
 	const uint64_t *a = call->args;
@@ -237,6 +262,6 @@ struct trapped_use traps_find_use(const struct held_call *call)
 						    true};
 	for (size_t i = 0; i < ARRAY_SIZE(calls) && !is_about_exec(call); i++)
 		if (call->number == calls[i])
-			return (struct trapped_use){1, {(uint32_t)a[0]}, i < READING_CALLS};
+			return (struct trapped_use){1, {(uint32_t)a[0]}, i < READING_CALLS || concerns_input(call)};
 	return (struct trapped_use){0};
 }

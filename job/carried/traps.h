@@ -2,7 +2,7 @@
 /*
  * A job must come home before it uses a kept descriptor, or reads a shared connection. So its
  * tether holds the calls on their numbers. To give a kept descriptor another number takes such a
- * call too.
+ * call too, and so it does for a shared connection that may be an input.
  *
  * A child of vfork() cannot move, so it may do that. The traps therefore also hold the call with
  * which every new program sets up its first thread.
@@ -19,7 +19,7 @@
 #include "job/link/lane.h"
 
 #define TRAPS_NUMBER_END 1024
-#define TRAPS_LENGTH_MAX 165 /* instructions */
+#define TRAPS_LENGTH_MAX 176 /* instructions */
 
 /* The structure has no padding, and travels as it is. */
 struct traps {
@@ -48,7 +48,7 @@ int traps_find_path(int number);
 struct trapped_use {
 	unsigned int count;
 	uint32_t fds[2];
-	bool reads_first; /* it takes input from fds[0] */
+	bool reads_first; /* it takes input from fds[0], asks about that, or lets a duplicate do so */
 };
 
 struct trapped_use traps_find_use(const struct held_call *call);

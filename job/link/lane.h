@@ -28,7 +28,7 @@
 /* Checkpoints and messages have these numbers. */
 enum carried_mode {
 	CARRIED_OWN = 1, /* a socket that only the job has */
-	CARRIED_SHARED,  /* a connection for standard output that others have too */
+	CARRIED_SHARED,  /* a standard descriptor's connection that others have too */
 	CARRIED_KEPT,    /* anything else; the job may only close it */
 };
 

@@ -36,11 +36,11 @@ static bool is_shared_socket(int fd)
 	}
 }
 
-/* The stand-in of a shared connection would deny that input waits, as in FIONREAD. */
-static bool is_only_output(int fd)
+/* The tether would miss a question about input on the number of an output (job/carried/traps.h). */
+static bool is_input_or_output(int fd)
 {
-	return (open_file_is_same(fd, STDOUT_FILENO) || open_file_is_same(fd, STDERR_FILENO)) &&
-	       !open_file_is_same(fd, STDIN_FILENO);
+	return (open_file_is_same(fd, STDOUT_FILENO) || open_file_is_same(fd, STDERR_FILENO)) !=
+	       open_file_is_same(fd, STDIN_FILENO);
 }
 
 static enum carried_mode judge_socket(int fd)
@@ -50,7 +50,7 @@ static enum carried_mode judge_socket(int fd)
 	const bool is_connection = is_known && f.state == SOCKET_CONNECTED;
 
 	if (is_shared_socket(fd)) {
-		if (is_connection && f.family == AF_UNIX && is_only_output(fd))
+		if (is_connection && f.family == AF_UNIX && is_input_or_output(fd))
 			return CARRIED_SHARED;
 		return fd > STDERR_FILENO ? CARRIED_KEPT : NOT_CARRIED;
 	}

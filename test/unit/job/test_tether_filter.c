@@ -255,7 +255,7 @@ static void test_traps(void **state)
 			assert_int_equal(IS_HELD(SYS_read, fd), modes[fd] != 0);
 			assert_int_equal(IS_HELD(SYS_mmap, [4] = fd), modes[fd] != 0);
 			assert_int_equal(IS_HELD(SYS_write, fd), modes[fd] == CARRIED_KEPT);
-			assert_int_equal(IS_HELD(SYS_dup2, fd), modes[fd] == CARRIED_KEPT);
+			assert_int_equal(IS_HELD(SYS_dup2, fd), modes[fd] != 0);
 			assert_false(IS_HELD(SYS_close, fd));
 		}
 		assert_true(IS_HELD(SYS_connect, 0));
