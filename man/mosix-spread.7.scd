@@ -142,11 +142,14 @@ The child comes home if it talks more than it computes, or if descriptors, crede
 pass through such a socket. If its node dies, its peers see the connections close.
 
 A worker often inherits descriptors that it never uses, such as its parent's results file or the sockets
-of a Jupyter kernel. Its deputy keeps those, with their locks, until the child closes them. If the child
-does use one, also through _/dev/fd_, it comes home first. It also does so before it connects to another machine, or waits for
-an exclusive *flock*(2). If it cannot come home, *mosix-run* says why. The deputy then reads, writes, seeks
-and answers *stat*(2) for it, up to 16 MiB in one call. Other calls on that descriptor, such as *dup*(2) and *poll*(2), wait
-until it can come. It cannot while such a write is half done.
+of a Jupyter kernel. Its deputy keeps those, with their locks, until the child closes them. It also
+writes and seeks for the child in such a file, as in a log, unless that happens too often.
+
+For any other use, also through _/dev/fd_, the child comes home first. It also does so before it
+connects to another machine, or waits for an exclusive *flock*(2). If it cannot come home, *mosix-run*
+says why. The deputy then reads, writes, seeks and answers *stat*(2) for it, up to 16 MiB in one call.
+Other calls on that descriptor, such as *dup*(2) and *poll*(2), wait until it can come. It cannot
+while such a write is half done.
 
 # WHAT MOSIX TELLS YOU
 

@@ -23,8 +23,9 @@ struct carried_file {
 	uint64_t device, inode;
 	int32_t pid, number; /* one of its descriptors, on this node */
 	uint16_t is_unique;  /* no other open file has that inode */
-	uint16_t is_spare;   /* a pipe that the job has only because its parent has it */
-	uint32_t mode;       /* enum carried_mode */
+	uint8_t is_spare;    /* a pipe that the job has only because its parent has it */
+	uint8_t is_regular;
+	uint32_t mode; /* enum carried_mode */
 };
 
 /* @device and @inode are those of the descriptor @number of @pid. */

@@ -156,8 +156,9 @@ static enum carried_mode judge_socket(struct search *s, struct holding *h, uint6
 			       : STAYS_IN_JOB;
 	}
 	if (is_shared(s, h))
-		return is_connection && f.family == AF_UNIX && is_input_or_output(h) ? CARRIED_SHARED
-										 : CARRIED_KEPT;
+		return is_connection && f.family == AF_UNIX && is_input_or_output(h)
+			       ? CARRIED_SHARED
+			       : CARRIED_KEPT;
 	if (is_connection)
 		return judge_connection(s, fd, &f, inode);
 	/* A server at a unix socket often forks workers, which leave best from the parent job. */
@@ -353,8 +354,14 @@ static void judge(struct search *s, struct holding *h)
 			CARRIED_MAX);
 	else if (mode)
 		c->files[c->count++] =
-			(struct carried_file){file_dev(&st),         st.stx_ino, h->pid, h->number,
-					      is_socket || is_blank, spare,      mode};
+			(struct carried_file){file_dev(&st),
+					      st.stx_ino,
+					      h->pid,
+					      h->number,
+					      is_socket || is_blank,
+					      spare,
+					      S_ISREG(st.stx_mode) && holding_is(h, "/"),
+					      mode};
 }
 
 /* An epoll set and what it watches must be on the same side, unless others use them too. */
@@ -391,7 +398,7 @@ static void set_traps(struct search *s)
 
 		if (f)
 			fit &= traps_add(&c->traps, (uint32_t)h->number, (enum carried_mode)f->mode,
-					 S_ISREG(st.stx_mode) && holding_is(h, "/"));
+					 f->is_regular);
 		if (holding_is(h, "anon_inode:[eventpoll]"))
 			check_watches(s, h, f);
 	}

@@ -104,7 +104,8 @@ static const struct {
 };
 
 _Static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) +
-			       ARRAY_SIZE(path_calls) + ARRAY_SIZE(input_calls) + 2 * RANGES_MAX + 24 <=
+			       ARRAY_SIZE(path_calls) + ARRAY_SIZE(input_calls) + 2 * RANGES_MAX +
+			       24 <=
 		       TRAPS_LENGTH_MAX,
 	       "the longest filter");
 
@@ -166,7 +167,8 @@ static void put(struct sock_filter **to, struct sock_filter instruction)
 #define PUT(to, ...) put(to, (struct sock_filter)__VA_ARGS__)
 
 /* Holds mmap() and the first @count of @numbers if their descriptor is in @set. */
-static void put_set(struct sock_filter **to, const uint8_t *set, const uint16_t *numbers, size_t count)
+static void put_set(struct sock_filter **to, const uint8_t *set, const uint16_t *numbers,
+		    size_t count)
 {
 	size_t left = 2 * count_ranges(set); /* instructions before the one that holds */
 
@@ -262,6 +264,7 @@ struct trapped_use traps_find_use(const struct held_call *call)
 						    true};
 	for (size_t i = 0; i < ARRAY_SIZE(calls) && !is_about_exec(call); i++)
 		if (call->number == calls[i])
-			return (struct trapped_use){1, {(uint32_t)a[0]}, i < READING_CALLS || concerns_input(call)};
+			return (struct trapped_use){
+				1, {(uint32_t)a[0]}, i < READING_CALLS || concerns_input(call)};
 	return (struct trapped_use){0};
 }

@@ -48,7 +48,8 @@ int traps_find_path(int number);
 struct trapped_use {
 	unsigned int count;
 	uint32_t fds[2];
-	bool reads_first; /* it takes input from fds[0], asks about that, or lets a duplicate do so */
+	bool reads_first; /* it takes input from fds[0], asks about that, or lets a duplicate do so
+			   */
 };
 
 struct trapped_use traps_find_use(const struct held_call *call);

@@ -65,7 +65,7 @@ used() { # EXPRESSION RESULT CONTENTS
 		cat out
 	SH
 }
-try "it comes home to write to one, at the common offset" used 'os.write(f, b"__")' 2 'ab__!f'
+try "it comes home to write to one, at the common offset" used 'os.writev(f, [b"__"])' 2 'ab__!f'
 try "and to read a socket that others have too" used 'b.recv(1)' "b'x'" 'ab!def'
 try "and to give one to a program, through vfork()" used 'subprocess.call(["printf", "__"], stdout=f)' 0 'ab__!f'
 try "and to look at one through /dev/fd" used 'os.path.getsize(f"/dev/fd/{f}")' 6 'ab!def'
@@ -85,6 +85,21 @@ if campaign; then
 	try "and to poll the socket" used 'len(select.select([b], [], [], 0)[0])' 1 'ab!def'
 	try "and to read a duplicate of that" used 'b.dup().recv(1)' "b'x'" 'ab!def'
 fi
+
+logs() {
+	gives $'away 5\naway 5\nhome\n40 True' <<-'SH'
+		play <<-'PY'
+		f = os.open("out", os.O_WRONLY | os.O_CREAT)
+		def log(): print(*[(sum(range(3000000)), os.write(f, b"line\n"), where())[:0:-1] for _ in range(20)][-1])
+		def chat():
+		    while where() == "away": os.lseek(f, 0, os.SEEK_CUR)
+		    print(where())
+		worker(log); worker(log); os.wait(); os.wait(); worker(chat); os.wait()
+		print(open("out").read().count("line\n"), os.lseek(f, 0, os.SEEK_CUR) == 200)
+		PY
+	SH
+}
+try "it stays away while it writes a log now and then, but not if it does little else" logs
 
 stuck() {
 	assert_match "$(script <<-'SH'
@@ -374,7 +389,7 @@ accepts() {
 		    s.setblocking(True); signal.signal(signal.SIGALRM, signal.default_int_handler); signal.setitimer(0, 0.3)
 		    try: s.accept()
 		    except KeyboardInterrupt: c = socket.create_connection(s.getsockname()); select.select([s], [], [])
-		    print(where()); print(file=log); s.accept(); print(where())
+		    print(where()); os.fstat(log.fileno()); s.accept(); print(where())
 		worker(work); os.wait()
 		PY
 	SH

@@ -23,6 +23,7 @@
 #define LOOK_LAST_SECONDS 0.25
 /* The kernel doubles this. All that waits then fits into one record, so no write is torn. */
 #define SHARED_BUFFER_BYTES (10 << 10)
+#define FORWARDED_TURNS 2 /* such a call also needs a process that copies its data */
 #define BLOCKED_SECONDS 10
 #define PASSED "it gets a descriptor, credentials or urgent data through a socket" PULL_WAITS
 #define CHATTY "it talks more than it computes"
@@ -420,6 +421,12 @@ static void weigh_talk(struct carried *c)
 void carried_count_call(struct carried *c)
 {
 	c->vain_calls++;
+}
+
+void carried_count_forwarded(struct carried *c, uint64_t bytes)
+{
+	c->talk.turns += FORWARDED_TURNS;
+	c->talk.bytes += bytes;
 }
 
 void carried_serve(struct carried *c, enum flow_pace pace)

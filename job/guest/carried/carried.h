@@ -21,9 +21,9 @@ struct carried_entry {
 	enum carried_mode mode;
 	bool awaits_peer;   /* the deputy has yet to send the credentials of the socket's peer */
 	bool has_own_flags; /* the job has changed O_NONBLOCK of a shared connection */
-	bool is_spare;      /* see struct carried_file */
-	struct stand_in stand_in; /* only its inode, for CARRIED_KEPT */
-	struct socket_flow flow;  /* of a connection */
+	bool is_spare, is_regular; /* as in struct carried_file */
+	struct stand_in stand_in;  /* only its inode, for CARRIED_KEPT */
+	struct socket_flow flow;   /* of a connection */
 	/* A listener's; socket_calls.h keeps all but the first. */
 	struct accepts {
 		bool has_knock;  /* a client waits at home */
@@ -47,7 +47,7 @@ void carried_note_event(struct carried *c, const struct inotify_event *event);
 
 uint32_t carried_new_id(struct carried *c);
 /*
- * Adds an entry with the first six fields of @model and a stand-in for @facts, and returns the
+ * Adds an entry with the first seven fields of @model and a stand-in for @facts, and returns the
  * job's end or a negative errno. With a @listener it returns 0, and the job must accept its end
  * there.
  */
@@ -96,6 +96,8 @@ bool carried_is_finished(const struct carried *c);
 
 /* Counts a call that the tether has held in vain, like a small part of an exchange. */
 void carried_count_call(struct carried *c);
+/* Counts a call that the deputy makes although the job could come home for it. */
+void carried_count_forwarded(struct carried *c, uint64_t bytes);
 /* The job should come home, for the static reason @why. */
 void carried_want_home(struct carried *c, const char *why);
 /* False while it is blocked. If that lasts, the user learns @why the job waits. */

@@ -51,6 +51,7 @@ static const struct shape seen_by_stat = {SYS_fstat, READS_STAT},
 struct errand {
 	struct carried *carried;
 	struct held_call what;
+	const struct shape *shape;
 	ino_t namespace;
 	enum kept_call_state state;
 	enum lane_forwarded outcome; /* of the last try */
@@ -139,7 +140,7 @@ static int copy_in(void *errand)
 	const size_t stat_size = is_statx ? sizeof(struct statx) : sizeof(struct stat);
 	const size_t inode_at =
 		is_statx ? offsetof(struct statx, stx_ino) : offsetof(struct stat, st_ino);
-	const size_t room = shape_of(&e->what)->data == READS_STAT ? stat_size : a[2];
+	const size_t room = e->shape->data == READS_STAT ? stat_size : a[2];
 
 	return fd_pwrite_full(held_call_open_memory(&e->what, e->namespace), fifo_data(&e->answer),
 			      MIN(e->answer.len, room),
@@ -149,7 +150,7 @@ static int copy_in(void *errand)
 /* Appends up to @most of the bytes that the call is to write. Returns false if it cannot. */
 static bool read_output(const struct errand *e, size_t skip, size_t most, struct fifo *into)
 {
-	const struct shape *s = shape_of(&e->what);
+	const struct shape *s = e->shape;
 	struct output *o;
 	bool is_read;
 
@@ -219,21 +220,36 @@ static void on_result(void *errand, uint32_t id, int32_t value, const struct soc
 	limit_copies(e);
 }
 
-static const struct carried_entry *find_entry(const struct errand *e)
+static const struct carried_entry *find_entry(const struct carried *c, const struct held_call *call)
 {
-	const struct held_fd_name name = held_call_fd_name(&e->what, e->what.args[0]);
-	const struct carried_entry *shared = carried_find_socket(e->carried, name.s);
+	const struct held_fd_name name = held_call_fd_name(call, call->args[0]);
+	const struct carried_entry *shared = carried_find_socket(c, name.s);
 	_cleanup_free_ char *info = NULL;
 	char file[32];
 
-	if (is_from_shim(&e->what))
-		return trapped_call_find_seen(e->carried, &e->what);
+	if (is_from_shim(call))
+		return trapped_call_find_seen(c, call);
 	if (shared)
 		return shared->mode == CARRIED_SHARED ? shared : NULL;
-	snprintf(file, sizeof(file), "fdinfo/%d", (int)e->what.args[0]);
-	return proc_read(e->what.tid, file, &info) < 0
+	snprintf(file, sizeof(file), "fdinfo/%d", (int)call->args[0]);
+	return proc_read(call->tid, file, &info) < 0
 		       ? NULL
-		       : carried_find_inode(e->carried, number_after(info, "\nino:", 10), false);
+		       : carried_find_inode(c, number_after(info, "\nino:", 10), false);
+}
+
+bool kept_call_spares_pull(struct carried *c, const struct held_call *call)
+{
+	const bool writes = call->number == SYS_write;
+	const struct carried_entry *entry = (writes || call->number == SYS_lseek) &&
+							    kept_call_can_be_made(call) &&
+							    !carried_find_wish(c)
+						    ? find_entry(c, call)
+						    : NULL;
+
+	if (!entry || !entry->is_regular)
+		return false;
+	carried_count_forwarded(c, writes ? call->args[2] : 0);
+	return true;
 }
 
 /* Returns false if the piece cannot be read. */
@@ -256,11 +272,11 @@ static bool send_piece(struct errand *e)
 	return true;
 }
 
-static void ask(struct errand *e, const struct shape *s)
+static void ask(struct errand *e)
 {
 	const uint64_t *a = e->what.args;
-	const struct lane_forward f = {s->number, {a[1], a[2], a[3]}};
-	const struct carried_entry *entry = find_entry(e);
+	const struct lane_forward f = {e->shape->number, {a[1], a[2], a[3]}};
+	const struct carried_entry *entry = find_entry(e->carried, &e->what);
 
 	e->retries_at = ev_now(event_loop) + RETRY_LAST_SECONDS;
 	if (!entry || !send_piece(e)) {
@@ -344,8 +360,9 @@ static bool has_signal(pid_t tid)
 	return pending & ~number_after(status, "\nSigBlk:", 16);
 }
 
-static int64_t conclude(struct errand *e, const struct shape *s)
+static int64_t conclude(struct errand *e)
 {
+	const struct shape *s = e->shape;
 	const bool is_quiet =
 		e->written || (s->number == SYS_sendto && e->what.args[3] & MSG_NOSIGNAL);
 
@@ -392,11 +409,11 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 		forget_abandoned(false);
 		if (must_pause() || !(e = malloc(sizeof(*e))))
 			return KEPT_CALL_ASKED;
-		*e = (struct errand){c, *call, tasks_namespace(copy->init, "pid"),
+		*e = (struct errand){c, *call, s, tasks_namespace(copy->init, "pid"),
 				     .state = KEPT_CALL_UNMADE,
 				     .progressed_at = ev_now(event_loop)};
 		DL_APPEND(errands, e);
-		ask(e, s);
+		ask(e);
 	}
 	e->seen_at = ev_now(event_loop);
 	if (e->state == KEPT_CALL_UNMADE && has_signal(call->tid)) {
@@ -406,11 +423,11 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 		wake_at(e->retries_at);
 		return e->written ? KEPT_CALL_ASKED : KEPT_CALL_UNMADE;
 	} else if (e->state == KEPT_CALL_UNMADE && !must_pause()) {
-		ask(e, s);
+		ask(e);
 	}
 	if (e->state != KEPT_CALL_DONE)
 		return KEPT_CALL_ASKED;
-	*ret_result = conclude(e, s);
+	*ret_result = conclude(e);
 	forget(e);
 	return KEPT_CALL_DONE;
 }

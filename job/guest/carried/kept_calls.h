@@ -12,6 +12,11 @@
 #include "job/guest/carried/carried.h"
 
 bool kept_call_can_be_made(const struct held_call *call);
+/*
+ * True if the deputy should make it even though the job could come home: it writes or seeks in a
+ * regular file, as for a log, and the job does not do that too often. Counts the call then.
+ */
+bool kept_call_spares_pull(struct carried *c, const struct held_call *call);
 /* Takes a call that has just arrived. Returns true if the deputy has been asked for it before. */
 bool kept_call_resume(const struct held_call *call);
 

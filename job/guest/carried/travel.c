@@ -20,12 +20,13 @@
 #define BUSY "it is opening or closing a connection; try again in a moment"
 #define ITEM_HAS_OWN_FLAGS 1
 #define ITEM_IS_SPARE 2
+#define ITEM_IS_REGULAR 4
 
 /* All that the next copy must know of one descriptor. */
 struct item {
 	int32_t home_fd;
 	enum carried_mode mode;
-	bool has_own_flags, is_spare;
+	bool has_own_flags, is_spare, is_regular;
 	struct socket_facts facts;
 	int real;     /* at home, until the job runs */
 	char key[32]; /* for criu */
@@ -87,7 +88,8 @@ static int arrive(struct travel *t, const struct item *i)
 					    .mode = i->mode,
 					    .awaits_peer = true,
 					    .has_own_flags = i->has_own_flags,
-					    .is_spare = i->is_spare};
+					    .is_spare = i->is_spare,
+					    .is_regular = i->is_regular};
 	const struct timespec times[2] = {{KEPT_ATIME_SECONDS, i->home_fd}};
 	const uint8_t mode = (uint8_t)i->mode;
 	_cleanup_fd_ int fd = -1;
@@ -121,7 +123,8 @@ static int start_one(struct travel *t, size_t index, int *ends)
 	Mosix__Descriptor *const *all = t->copy->spec->descriptors;
 	const Mosix__Descriptor *d = all[index];
 	struct item item = {.home_fd = (int32_t)d->number,
-			    .mode = (enum carried_mode)d->carried_mode};
+			    .mode = (enum carried_mode)d->carried_mode,
+			    .is_regular = d->is_regular};
 
 	for (size_t i = 0; i < index; i++)
 		if (all[i]->number == d->source)
@@ -177,6 +180,7 @@ static int unpack_one(struct travel *t, struct unpacker *u, uint32_t index,
 	flags = unpack_u8(u);
 	i->has_own_flags = flags & ITEM_HAS_OWN_FLAGS;
 	i->is_spare = flags & ITEM_IS_SPARE;
+	i->is_regular = flags & ITEM_IS_REGULAR;
 	unpack_copy(u, &i->facts, sizeof(i->facts));
 	fd = u->failed ? -EPROTO : arrive(t, i);
 	if (fd < 0)
@@ -307,8 +311,10 @@ static int describe(struct travel *t, const struct carried_file *f, struct item 
 	_cleanup_fd_ int fd = is_socket ? tasks_copy_fd(f->pid, f->number) : -1;
 	struct carried_entry *e = carried_find_inode(t->carried, f->inode, is_socket);
 
-	*ret = (struct item){
-		.home_fd = f->number, .mode = (enum carried_mode)f->mode, .is_spare = f->is_spare};
+	*ret = (struct item){.home_fd = f->number,
+			     .mode = (enum carried_mode)f->mode,
+			     .is_spare = f->is_spare,
+			     .is_regular = f->is_regular};
 	if (is_socket && !socket_facts_read(fd, &ret->facts))
 		return err_set(
 			why, -ENOTSUP,
@@ -321,6 +327,7 @@ static int describe(struct travel *t, const struct carried_file *f, struct item 
 	ret->home_fd = e->home_fd;
 	ret->mode = e->mode;
 	ret->is_spare = e->is_spare;
+	ret->is_regular = e->is_regular;
 	ret->has_own_flags =
 		e->has_own_flags || ret->facts.is_nonblocking != e->stand_in.facts.is_nonblocking;
 	return !e->flow.id || socket_flow_settle(&e->flow, fd) ? 0 : -EAGAIN;
@@ -388,7 +395,8 @@ void travel_pack(const struct travel *t, struct packer *p)
 		pack_u32(p, (uint32_t)i->home_fd);
 		pack_u8(p, (uint8_t)i->mode);
 		pack_u8(p, (i->has_own_flags ? ITEM_HAS_OWN_FLAGS : 0) |
-				   (i->is_spare ? ITEM_IS_SPARE : 0));
+				   (i->is_spare ? ITEM_IS_SPARE : 0) |
+				   (i->is_regular ? ITEM_IS_REGULAR : 0));
 		pack_raw(p, &i->facts, sizeof(i->facts));
 	}
 }

@@ -637,7 +637,7 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 		c->is_judged = true;
 		if (kept_call_can_be_made(&c->what))
 			c->verdict.fallback = VERDICT_KEPT;
-		if (kept_call_resume(&c->what))
+		if (kept_call_resume(&c->what) || kept_call_spares_pull(t->carried, &c->what))
 			c->verdict.kind = VERDICT_KEPT;
 	} else if (copy_filter_is_trapped(&t->filter, data)) {
 		trapped_call_note_vain(t->carried, &c->what);
