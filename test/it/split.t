@@ -182,6 +182,19 @@ late_worker() {
 }
 try "a worker leaves with hundreds of its parent's pipes, comes home to use one, and leaves again" late_worker
 
+scratch_files() {
+	gives True <<-'SH'
+		spread python3 - <<-'PY'
+		import os, tempfile, work
+		if os.fork(): os.wait(); exit()
+		while not work.is_away():
+		    with tempfile.TemporaryFile(dir=".") as f: f.write(b"text"); f.flush(); sum(range(900000)); f.seek(0); text = f.read()
+		print(text == b"text")
+		PY
+	SH
+}
+try "a worker leaves although it makes a new temporary file for each task" scratch_files
+
 queues() {
 	gives 'False 7 True empty False' <<-'SH'
 		spread python3 - <<-'PY'

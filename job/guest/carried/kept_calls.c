@@ -409,7 +409,10 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 		forget_abandoned(false);
 		if (must_pause() || !(e = malloc(sizeof(*e))))
 			return KEPT_CALL_ASKED;
-		*e = (struct errand){c, *call, s, tasks_namespace(copy->init, "pid"),
+		*e = (struct errand){c,
+				     *call,
+				     s,
+				     tasks_namespace(copy->init, "pid"),
 				     .state = KEPT_CALL_UNMADE,
 				     .progressed_at = ev_now(event_loop)};
 		DL_APPEND(errands, e);

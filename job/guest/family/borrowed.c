@@ -133,8 +133,8 @@ static bool is_whole_copy(const struct job_copy *c, const struct tree *t)
 	return found == (int)t->count && count == found + 1 + job_spec_has_placeholder(c->spec);
 }
 
-/* A tree keeps making pipes and processes, so it needs a new plan, with the same result. */
-static bool is_tree_as_planned(const struct job_copy *c, const struct ties *t)
+/* Processes keep making pipes and temporary files. A new plan shows whether those matter. */
+static bool has_same_plan(const struct job_copy *c, const struct ties *t, uint64_t digest)
 {
 	_cleanup_free_ char *cgroup = strdup(c->cgroup);
 	_cleanup_free_ pid_t *family = NULL;
@@ -144,7 +144,7 @@ static bool is_tree_as_planned(const struct job_copy *c, const struct ties *t)
 	struct plan plan;
 
 	if (count < 0 || !plan_make(&plan, c->spec->split->pid, t, family, (size_t)count) ||
-	    plan_digest(&plan, t) != c->spec->split->digest)
+	    plan_digest(&plan, t) != digest)
 		return false;
 	for (size_t i = 1; i < t->tree.count; i++)
 		if (!read_ties(c->spec, t->tree.pids[i], &descendant) ||
@@ -161,9 +161,11 @@ bool borrowed_is_as_planned(const struct job_copy *c)
 	if (!read_ties(spec, spec->split->pid, &t) || !is_whole_copy(c, &t.tree))
 		return false;
 	if (spec->split->is_tree)
-		return is_tree_as_planned(c, &t);
+		return has_same_plan(c, &t, spec->split->digest);
+	/* The first way spares a look at all descriptors of the family. */
 	return t.tree.count == 1 &&
-	       ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest;
+	       (ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest ||
+		has_same_plan(c, &t, spec->split->plan_digest));
 }
 
 /* The deputy cannot look for them itself: one may be killed before it becomes a proxy. */

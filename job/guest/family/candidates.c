@@ -147,8 +147,9 @@ static bool describe(const struct worker *w, const struct ties *t, struct candid
 	ret->group = t->group;
 	ret->start = w->start;
 	ret->is_tree = t->tree.count > 1 || w->credit_ms;
+	ret->plan_digest = plan_digest(&ret->plan, t);
 	ret->digest = ret->is_tree
-			      ? plan_digest(&ret->plan, t)
+			      ? ret->plan_digest
 			      : ties_digest(t, ret->plan.file_fds, ret->plan.file_count, false);
 	ret->memory_bytes = w->facts.memory_bytes;
 	for (size_t i = 1; i < t->tree.count; i++)

@@ -32,7 +32,7 @@ struct candidate {
 	size_t tied_count;
 	pid_t pid; /* 0: there is none, and the rest is empty */
 	pid_t inner_pid, inner_parent, group;
-	uint64_t start, digest, memory_bytes;
+	uint64_t start, digest, plan_digest, memory_bytes;
 	bool is_tree, fetches_tasks; /* see Split */
 	uint32_t rivals;             /* other busy processes */
 	char name[16], command[CANDIDATE_COMMAND_MAX];

@@ -85,6 +85,8 @@ static void set_process(struct parts *p, struct candidate *c)
 	p->split.pid = c->pid;
 	p->split.start = c->start;
 	p->split.digest = c->digest;
+	p->split.has_plan_digest = true;
+	p->split.plan_digest = c->plan_digest;
 	p->split.has_is_tree = p->split.is_tree = c->is_tree;
 	p->split.has_fetches_tasks = p->split.fetches_tasks = c->fetches_tasks;
 	p->split.library = c->library;
