@@ -140,6 +140,8 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 	case SYS_msgrcv:
 	case SYS_msgctl:
 		return t & AWAY && t & AUTOMATIC;
+	case SYS_set_tid_address: /* away from home it comes with the stat calls */
+		return !(t & AWAY) && t & AUTOMATIC;
 	case SYS_setsid:
 	case SYS_setpgid:
 	case SYS_kill:
