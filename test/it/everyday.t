@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs the programs of everyday/ under --spread, or those named wide_* under --wide, each without a history of runs.
 # EVERYDAY=REGEX picks programs, SIZE=PERCENT scales their work, and LIMIT=SECONDS ends a run.
-# campaign: R, dask, Julia, Jupyter, Node.js, Go, GNU parallel and ctest give the plain result, and mostly compute away from home
+# campaign: R, dask, Julia, Jupyter, Node.js, Go, GNU parallel, pytest and ctest give the plain result, and mostly compute away from home
 # time limit: 900 s
 # machine: alone
 # shellcheck source=test/it/lib.sh
