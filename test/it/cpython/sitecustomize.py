@@ -19,10 +19,10 @@ def shares_memory():
 
 
 def find_place():
+    if shares_memory() and not is_away():
+        return "sharing"
     give_up = time.process_time() + int(os.environ["FORCE_MS"]) / 1000
     while not is_away():
-        if shares_memory():
-            return "sharing"
         if time.process_time() > give_up:
             os.system('mosixctl explain $FAMILY >>"$PLACES.why" 2>&1')
             return "home"
