@@ -112,6 +112,10 @@ struct job_signals {
 	unsigned int held; /* the newest ones, which wait for a barrier of /mfs */
 	uint8_t list[JOB_SIGNALS_MAX];
 	uint64_t to_all; /* bit i: list[i] is for all processes */
+	/* A SIGSTOP has had no SIGCONT since. */
+	bool awaits_cont;
+	/* Until then, a stop of the deputy belongs to a SIGSTOP that has had its SIGCONT. */
+	int64_t late_stop_ms;
 };
 
 /* daemon/moves/ keeps this state. */

@@ -15,6 +15,8 @@
 #include "daemon/copies/need.h"
 #include "job/watcher/deputy_call.h"
 
+#define LATE_STOP_MS 3000 /* after the copy has the SIGCONT */
+
 static void send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {
 	Mosix__GuestRef m = MOSIX__GUEST_REF__INIT;
@@ -99,13 +101,36 @@ static bool wake_if_killed(const struct job *j)
 	       job_wake_deputy(j, false);
 }
 
+void job_note_stop_or_cont(struct job *j, uint32_t signal)
+{
+	const bool is_stopping = j->signals.awaits_cont || job_is_frozen(j, LIFE_STOPPED);
+
+	if (signal != SIGSTOP && signal != SIGCONT)
+		return;
+	j->signals.awaits_cont = signal == SIGSTOP;
+	if (signal == SIGSTOP || job_has_stopped_deputy(j))
+		j->signals.late_stop_ms = 0;
+	else if (is_stopping)
+		j->signals.late_stop_ms = clock_ms() + LATE_STOP_MS;
+}
+
+static bool wake_if_continued(struct job *j)
+{
+	const bool is_late = clock_ms() < j->signals.late_stop_ms;
+
+	j->signals.late_stop_ms = 0;
+	return is_late && job_wake_deputy(j, true);
+}
+
 void job_forward_deputy_stop(struct job *j)
 {
 	Mosix__GuestSignal m;
 
+	if (j->signals.count && clock_ms() < j->signals.late_stop_ms)
+		j->signals.late_stop_ms = clock_ms() + LATE_STOP_MS;
 	if (!job_is_under_way(j) || !job_has_stopped_deputy(j))
 		return;
-	if (wake_if_killed(j) || job_is_frozen(j, LIFE_STOPPED))
+	if (wake_if_killed(j) || wake_if_continued(j) || job_is_frozen(j, LIFE_STOPPED))
 		return;
 	fill_signal(&m, j, SIGSTOP);
 	m.has_group = m.group = true;

@@ -19,6 +19,8 @@ void job_send_signals(struct job *j);
  * and repeats the signal until the job has stopped. The deputy itself continues the job.
  */
 void job_forward_deputy_stop(struct job *j);
+/* Call it for each signal of the user. A deputy may learn of a stop only after the SIGCONT. */
+void job_note_stop_or_cont(struct job *j, uint32_t signal);
 bool job_has_stopped_deputy(const struct job *j);
 /* Sends it SIGCONT. Returns false if the job has no deputy. */
 bool job_wake_deputy(const struct job *j, bool continues_job);

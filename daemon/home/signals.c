@@ -92,12 +92,6 @@ static int queue_signal(struct job *j, uint32_t signal, bool to_all, struct err 
 	return 0;
 }
 
-static bool is_stopping(const struct job *j)
-{
-	return job_is_frozen(j, LIFE_STOPPED) || job_has_stopped_deputy(j) ||
-	       memchr(j->signals.list, SIGSTOP, j->signals.count);
-}
-
 static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e)
 {
 	int r;
@@ -111,7 +105,8 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 	if (!job_is_under_way(j))
 		return err_set(e, -EAGAIN, "Job %s is not running", jobid_str(j->id).s);
 	/* A deputy stops with its job, and would stop that again. */
-	if (signal == SIGCONT && is_stopping(j) && job_wake_deputy(j, true))
+	job_note_stop_or_cont(j, signal);
+	if (signal == SIGCONT && job_has_stopped_deputy(j) && job_wake_deputy(j, true))
 		return 0;
 	if (signal == SIGKILL && job_has_stopped_deputy(j))
 		(void)job_wake_deputy(j, false);

@@ -159,4 +159,20 @@ after_stop() { # SIGNAL STATUS
 }
 try "mosixctl continues a job that it has stopped, and its mosix-run" after_stop CONT 0
 try "if it kills that job, its mosix-run ends too" after_stop KILL 137
+
+# The deputy may learn of the stop after home has its acknowledgement, and stop only after the SIGCONT.
+# shellcheck disable=SC2016
+quick_turns() {
+	assert_eq "$(lab sh -u alice n1 timeout -s KILL 120 bash -c 'cd "$(mktemp -d)"
+		mosix-run -n n2 python3 -c "import time
+while True: open(\"tick\", \"a\").write(\"x\"); time.sleep(0.002)" </dev/null >/dev/null 2>&1 &
+		until [ -e tick ]; do sleep 0.02; done
+		is_stopped() { sleep $1; grep -q "^State:.T" /proc/$!/status; }
+		for _ in {1..300}; do
+			mosixctl kill -STOP $!; mosixctl kill -CONT $!
+			is_stopped 0.05 && is_stopped 2 && echo stopped && break
+		done
+		mosixctl kill -KILL $!; wait $! 2>/dev/null; rm -r "$PWD"')" ""
+}
+! campaign || try "a SIGCONT just after a SIGSTOP is not lost" quick_turns
 try "nothing is left" wait_for 10 no_leftovers
