@@ -143,7 +143,8 @@ pass through such a socket. If its node dies, its peers see the connections clos
 
 A worker often inherits descriptors that it never uses, such as its parent's results file or the sockets
 of a Jupyter kernel. Its deputy keeps those, with their locks, until the child closes them. It also
-writes and seeks for the child in such a file, as in a log, unless that happens too often.
+writes and seeks for the child in such a file, as in a log, unless that happens too often. It does not
+if the child has set a limit on the size of files, or handles a recurring signal such as SIGALRM or SIGCHLD.
 
 For any other use, also through _/dev/fd_, the child comes home first. It also does so before it
 connects to another machine, or waits for an exclusive *flock*(2). If it cannot come home, *mosix-run*

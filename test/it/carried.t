@@ -101,6 +101,20 @@ logs() {
 }
 try "it stays away while it writes a log now and then, but not if it does little else" logs
 
+writes_as_at_home() { # FLAGS PREPARATION RESULT
+	gives "$3" <<-SH
+		play <<-'PY'
+		import resource, signal
+		f, page = os.open("out", os.O_WRONLY | os.O_CREAT | $1), mmap.mmap(-1, 4096, mmap.MAP_PRIVATE)
+		def work(): $2; print(os.write(f, page), where())
+		worker(work); os.wait()
+		PY
+	SH
+}
+try "such a write may be direct" writes_as_at_home os.O_DIRECT pass '4096 away'
+try "it comes home for one that a timer could interrupt" writes_as_at_home 0 'signal.signal(signal.SIGALRM, print)' '4096 home'
+try "and for one that its limit cuts short" writes_as_at_home 0 'resource.setrlimit(resource.RLIMIT_FSIZE, (99, 99))' '99 home'
+
 stuck() {
 	assert_match "$(script <<-'SH'
 		play <<-'PY'

@@ -44,6 +44,17 @@ static int64_t write_pipe(int fd, const struct fifo *data)
 	return done ? (int64_t)done : n;
 }
 
+/* O_DIRECT needs an aligned buffer. */
+static int64_t write_file(int fd, const struct fifo *data)
+{
+	_cleanup_free_ void *aligned = NULL;
+
+	if (!data->len || !(fcntl(fd, F_GETFL) & O_DIRECT))
+		return write(fd, fifo_data(data), data->len);
+	aligned = valloc(data->len);
+	return aligned ? write(fd, memcpy(aligned, fifo_data(data), data->len), data->len) : -1;
+}
+
 /* Returns as a system call does. @into has room for what the call reads. */
 static int64_t call(int fd, mode_t mode, const struct lane_forward *f, const struct fifo *data,
 		    void *into)
@@ -57,7 +68,7 @@ static int64_t call(int fd, mode_t mode, const struct lane_forward *f, const str
 				    flags_of(f) | MSG_DONTWAIT | MSG_NOSIGNAL);
 		if (S_ISFIFO(mode))
 			return write_pipe(fd, data);
-		return is_ready(fd, POLLOUT) ? write(fd, fifo_data(data), data->len) : -1;
+		return is_ready(fd, POLLOUT) ? write_file(fd, data) : -1;
 	case SYS_read:
 	case SYS_recvfrom:
 		if (S_ISSOCK(mode) || f->number == SYS_recvfrom)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <utlist.h>
@@ -237,6 +238,14 @@ static const struct carried_entry *find_entry(const struct carried *c, const str
 		       : carried_find_inode(c, number_after(info, "\nino:", 10), false);
 }
 
+/* The deputy would not obey it. */
+static bool has_size_limit(pid_t tid)
+{
+	struct rlimit size;
+
+	return prlimit(tid, RLIMIT_FSIZE, NULL, &size) < 0 || size.rlim_cur != RLIM_INFINITY;
+}
+
 bool kept_call_spares_pull(struct carried *c, const struct held_call *call)
 {
 	const bool writes = call->number == SYS_write;
@@ -246,7 +255,8 @@ bool kept_call_spares_pull(struct carried *c, const struct held_call *call)
 						    ? find_entry(c, call)
 						    : NULL;
 
-	if (!entry || !entry->is_regular)
+	if (!entry || !entry->is_regular || trapped_call_is_risky(call) ||
+	    has_size_limit(call->tid))
 		return false;
 	carried_count_forwarded(c, writes ? call->args[2] : 0);
 	return true;

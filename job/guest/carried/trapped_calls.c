@@ -76,16 +76,22 @@ const struct carried_entry *trapped_call_find_seen(const struct carried *c,
 }
 
 /* A signal can make any held call fail with EINTR, which no program expects of a file. */
+bool trapped_call_is_risky(const struct held_call *call)
+{
+	_cleanup_free_ char *status = NULL;
+
+	return proc_read(call->tid, "status", &status) == 0 &&
+	       number_after(status, "\nSigCgt:", 16) & RECURRING_SIGNALS;
+}
+
 void trapped_call_note_vain(struct carried *c, const struct held_call *call)
 {
 	static unsigned int calls, risky_calls;
-	_cleanup_free_ char *status = NULL;
 
 	if (call->number == SYS_arch_prctl)
 		return;
 	carried_count_call(c);
-	if (++calls % SAMPLED_CALLS || proc_read(call->tid, "status", &status) < 0 ||
-	    !(number_after(status, "\nSigCgt:", 16) & RECURRING_SIGNALS))
+	if (++calls % SAMPLED_CALLS || !trapped_call_is_risky(call))
 		return;
 	risky_calls += SAMPLED_CALLS;
 	if (risky_calls % RISKY_CALLS_MAX == 0)

@@ -13,6 +13,8 @@ const struct carried_entry *trapped_call_find_seen(const struct carried *c,
 						   const struct held_call *call);
 /* True if the job cannot wait here for input from the descriptor with this name in /proc. */
 bool trapped_call_is_deaf(const struct carried *c, const char *name);
+/* True if the caller handles a signal that may come again and again. */
+bool trapped_call_is_risky(const struct held_call *call);
 /* Notes a call that a trap has held although it has none of their descriptors as an argument. */
 void trapped_call_note_vain(struct carried *c, const struct held_call *call);
 
