@@ -1,6 +1,7 @@
 #!/bin/bash
 # Compares CPython's tests of pools with and without --spread. Each program is sent away, and each process of
-# multiprocessing computes until it has left, for at most FORCE_MS (10000). Only one that shares memory may stay.
+# multiprocessing computes until it has left, for at most FORCE_MS (10000). It may stay only if it shares memory, or if a
+# worker has started it through a fork server.
 # CPYTHON=REGEX picks modules, like 'fork.test_manager', MATCH=GLOB their cases, and LIMIT=SECONDS ends a module.
 # campaign: CPython's tests of multiprocessing and concurrent.futures pass while their processes leave
 # time limit: 3600 s
@@ -49,7 +50,7 @@ compare() { # MODULE
 	grep -v ' ok$' "$test_tmp/log" | tail -n 150
 	lab sh n1 cat $folder/places.why
 	diff "$test_tmp/plain" "$test_tmp/spread"
-	assert_match "$places" '^([0-9]+ away( [0-9]+ sharing)?)?$' "where the processes began"
+	assert_match "$places" '^([0-9]+ away( [0-9]+ nested)?( [0-9]+ sharing)?)?$' "where the processes began"
 }
 
 for path in "$layer"/usr/lib/python3.*/test/test_{multiprocessing_{fork,forkserver,spawn},concurrent_futures}/test_*.py; do

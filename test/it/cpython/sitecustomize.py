@@ -18,23 +18,24 @@ def shares_memory():
         return any(b" rw-s " in line and b"sem" not in line for line in maps)
 
 
-def find_place():
+def find_place(process):
     if shares_memory() and not is_away():
         return "sharing"
     give_up = time.process_time() + int(os.environ["FORCE_MS"]) / 1000
     while not is_away():
         if time.process_time() > give_up:
             os.system('mosixctl explain $FAMILY >>"$PLACES.why" 2>&1')
-            return "home"
+            # One that a fork server starts for a worker may get the queue of that worker's pool.
+            return "nested" if process._parent_name != "MainProcess" and "forkserver" in sys.orig_argv[2] else "home"
         sum(range(2_000_000))
     return "away"
 
 
-def leave_first(*args, **options):
-    place = find_place()
+def leave_first(process, *args, **options):
+    place = find_place(process)
     with open(os.environ["PLACES"], "ab") as places:
         places.write(place.encode() + b"\n")
-    return bootstrap(*args, **options)
+    return bootstrap(process, *args, **options)
 
 
 BaseProcess._bootstrap = leave_first
