@@ -104,8 +104,8 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 	}
 	if (!job_is_under_way(j))
 		return err_set(e, -EAGAIN, "Job %s is not running", jobid_str(j->id).s);
-	/* A deputy stops with its job, and would stop that again. */
 	job_note_stop_or_cont(j, signal);
+	/* A deputy stops with its job, and would stop that again. */
 	if (signal == SIGCONT && job_has_stopped_deputy(j) && job_wake_deputy(j, true))
 		return 0;
 	if (signal == SIGKILL && job_has_stopped_deputy(j))
