@@ -263,9 +263,16 @@ static bool is_in_plan(const struct search *s, struct holding *h)
 	return false;
 }
 
+static bool has_no_other_end(const struct holding *h)
+{
+	_cleanup_fd_ int fd = tasks_copy_fd(h->pid, h->number);
+
+	return fd >= 0 && fd_poll(fd, 0, 0) & (POLLHUP | POLLERR);
+}
+
 /*
- * Each worker of a pool inherits the ends with which its parent watches the older workers. The plan
- * does not name them, and the parent may have closed its own since.
+ * Each worker of a pool inherits the ends with which its parent watches the older workers. The
+ * parent closes its own when such a worker has ended. The plan does not name these pipes.
  */
 static bool is_spare(struct search *s, struct holding *h)
 {
@@ -282,7 +289,7 @@ static bool is_spare(struct search *s, struct holding *h)
 		return h->pid == s->spec->split->pid && !is_in_plan(s, h);
 	if (!s->parent && proc_stat(h->pid, &st) == 0)
 		s->parent = snapshot_take_of(&st.parent, 1);
-	return find_ends(s->parent, holding_name(h)) == ends;
+	return find_ends(s->parent, holding_name(h)) == ends || has_no_other_end(h);
 }
 
 /* ---------------------------------------------------------------------------- the search */

@@ -160,21 +160,22 @@ done
 try "and those of concurrent.futures" pool 'concurrent.futures.ProcessPoolExecutor(3)'
 ! campaign || try "and those with more pipes than a job has streams" pool 'multiprocessing.Pool(20)'
 
-# Each process gives its later siblings two pipes. Further pipes stand for 350 more processes.
+# Each process gives its later siblings two pipes. Further pipes stand for 350 more processes, of which 50 end.
 late_worker() {
 	gives $'True False True\nfrom the worker' <<-SH
 		ulimit -Sn 1024
 		spread python3 - <<-'PY'
-		import fcntl, multiprocessing as m, os, signal, subprocess, work
+		import fcntl, multiprocessing as m, os, signal, subprocess, time, work
 		def last():
+		    while not os.path.exists("closed"): time.sleep(0.02)
 		    work.leave(); fcntl.flock(lock := open("lock", "w"), fcntl.LOCK_EX); lock.close(); first = work.is_away()
 		    log.stdin.write(b"from the worker\\n"); log.stdin.close(); second = work.is_away()
 		    os.symlink(str(os.getpid()), "pid"); work.leave()
 		    print(first, second, work.is_away(), flush=True)
-		for _ in range(700): os.close(os.pipe()[0])
+		pipes = [os.close((pair := os.pipe())[0]) or pair[1] for _ in range(700)]
 		for _ in range(20): m.Process(target=signal.pause, daemon=True).start()
 		log = subprocess.Popen("cat >log", shell=True, stdin=subprocess.PIPE)
-		p = m.Process(target=last); p.start()
+		p = m.Process(target=last); p.start(); [os.close(fd) for fd in pipes[:99]]; open("closed", "w")
 		os.system("until [ -L pid ]; do sleep 0.02; done; mosixctl migrate -q \$(readlink pid) n2"); p.join(); log.communicate()
 		PY
 		cat log
