@@ -37,6 +37,7 @@ only_input() { # EXPRESSION RESULT
 	assert_eq "$(family <<-SH
 		program far /usr/bin/python3 <<'PY'
 		import fcntl, os, socket, termios
+		def passed(): a, b = socket.socketpair(); socket.send_fds(a, [b"x"], [0]); return socket.recv_fds(b, 1, 1)[1][0]
 		def where(): return "away" if " / fuse" in open("/proc/mounts").read() else "home"
 		print(where(), $1, where())
 		PY
@@ -53,3 +54,5 @@ try "a program leaves beside a socket that is only its shell's input" only_input
 try "it comes home to ask how much waits there" only_input 'fcntl.ioctl(0, termios.FIONREAD, bytes(4))[0]' $'3 home\nabc'
 try "and to read a duplicate without a wait" only_input \
 	'socket.socket(fileno=os.dup(0)).recv(1, socket.MSG_DONTWAIT)' $'b\'a\' home\nbc'
+try "or a copy that has passed through a socket" only_input \
+	'socket.socket(fileno=passed()).recv(1, socket.MSG_DONTWAIT)' $'b\'a\' home\nbc'

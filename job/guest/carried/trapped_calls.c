@@ -108,6 +108,14 @@ static bool has_kept(const struct carried *c)
 	return false;
 }
 
+static bool has_inherited(const struct carried *c)
+{
+	for (const struct carried_entry *e = NULL; (e = carried_next(c, e));)
+		if (e->mode != CARRIED_OWN)
+			return true;
+	return false;
+}
+
 bool trapped_call_may_name_kept(const struct carried *c, const struct held_call *call)
 {
 	const int path = traps_find_path(call->number);
@@ -155,9 +163,9 @@ enum socket_use trapped_call_sort(const struct carried *c, const struct held_cal
 	if (!carried_count(c))
 		return SOCKET_USE_HARMLESS;
 	e = find_socket(c, call);
-	/* Through any socket, a kept descriptor could get a number that has no trap. */
+	/* Through any socket, a kept or shared descriptor could get a number that has no trap. */
 	if (!e)
-		return has_messages && has_kept(c) ? SOCKET_USE_DOUBT : SOCKET_USE_HARMLESS;
+		return has_messages && has_inherited(c) ? SOCKET_USE_DOUBT : SOCKET_USE_HARMLESS;
 	is_unix = e->stand_in.facts.family == AF_UNIX;
 	if (accepts)
 		return SOCKET_USE_ACCEPT;
