@@ -36,8 +36,9 @@ try "and so does a process that has left" sees_input 'leave(); ask()'
 only_input() { # EXPRESSION RESULT
 	assert_eq "$(family <<-SH
 		program far /usr/bin/python3 <<'PY'
-		import fcntl, os, socket, termios
+		import fcntl, os, select, socket, termios
 		def passed(): a, b = socket.socketpair(); socket.send_fds(a, [b"x"], [0]); return socket.recv_fds(b, 1, 1)[1][0]
+		def ends(p): p.register(0, select.POLLRDHUP); return len(p.poll(0))
 		def where(): return "away" if " / fuse" in open("/proc/mounts").read() else "home"
 		print(where(), $1, where())
 		PY
@@ -56,3 +57,5 @@ try "and to read a duplicate without a wait" only_input \
 	'socket.socket(fileno=os.dup(0)).recv(1, socket.MSG_DONTWAIT)' $'b\'a\' home\nbc'
 try "or a copy that has passed through a socket" only_input \
 	'socket.socket(fileno=passed()).recv(1, socket.MSG_DONTWAIT)' $'b\'a\' home\nbc'
+try "poll() sees the end of that input" only_input 'ends(select.poll())' $'1 home\nabc'
+try "and so does epoll" only_input 'ends(select.epoll())' $'1 home\nabc'

@@ -43,6 +43,16 @@ static void add(struct awaited_input *a, pid_t tid, struct awaited entry)
 		a->list[a->count++] = entry;
 }
 
+/* Only a socket reports POLLRDHUP, and only behind its input. */
+static bool awaits_end(pid_t tid, uint32_t fd, uint32_t events)
+{
+	char name[sizeof("socket:")] = "";
+
+	return events & POLLRDHUP &&
+	       readlink(proc_path(tid, "fd/%u", fd).s, name, sizeof(name) - 1) > 0 &&
+	       !strcmp(name, "socket:");
+}
+
 static void add_polled(struct awaited_input *a, const struct held_call *call)
 {
 	struct pollfd list[FD_SETSIZE];
@@ -51,7 +61,8 @@ static void add_polled(struct awaited_input *a, const struct held_call *call)
 	if (!held_call_read(call, call->args[0], list, count * sizeof(*list)))
 		return;
 	for (size_t i = 0; i < count; i++)
-		if (list[i].events & (POLLIN | POLLRDNORM))
+		if (list[i].events & (POLLIN | POLLRDNORM) ||
+		    awaits_end(call->tid, (uint32_t)list[i].fd, (uint16_t)list[i].events))
 			add(a, call->tid,
 			    (struct awaited){.how = AWAITED_POLL, .fd = (uint32_t)list[i].fd});
 }
@@ -72,7 +83,8 @@ static void add_watched(struct awaited_input *a, const struct held_call *call)
 {
 	uint32_t events = 0;
 
-	if (held_call_read(call, call->args[3], &events, sizeof(events)) && events & EPOLLIN)
+	if (held_call_read(call, call->args[3], &events, sizeof(events)) &&
+	    (events & EPOLLIN || awaits_end(call->tid, (uint32_t)call->args[2], events)))
 		add(a, call->tid,
 		    (struct awaited){.how = AWAITED_OTHER, .fd = (uint32_t)call->args[2]});
 }
