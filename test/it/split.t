@@ -196,6 +196,21 @@ scratch_files() {
 }
 try "a worker leaves although it makes a new temporary file for each task" scratch_files
 
+file_on_its_way() {
+	gives "b'text'" <<-'SH'
+		spread python3 - <<-'PY'
+		import os, socket, tempfile, time, work
+		a, b = socket.socketpair()
+		if os.fork(): os.wait(); print(os.pread(socket.recv_fds(a, 1, 1)[1][0], 9, 0)); exit()
+		a.close(); f = tempfile.TemporaryFile(dir="."); socket.send_fds(b, [b"f"], [f.fileno()])
+		end = time.time() + 5
+		while time.time() < end and not work.is_away(): sum(range(900000))
+		os.write(f.fileno(), b"text")
+		PY
+	SH
+}
+try "a file that a worker has sent stays shared, although its parent has not received it yet" file_on_its_way
+
 queues() {
 	gives 'False 7 True empty False' <<-'SH'
 		spread python3 - <<-'PY'

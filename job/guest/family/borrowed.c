@@ -14,6 +14,7 @@
 
 #include "ckpt/preload/environment.h"
 #include "ckpt/process/family_helpers.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/number.h"
@@ -133,6 +134,33 @@ static bool is_whole_copy(const struct job_copy *c, const struct tree *t)
 	return found == (int)t->count && count == found + 1 + job_spec_has_placeholder(c->spec);
 }
 
+static bool has_socket(pid_t pid)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
+
+	snapshot_show_hidden(s);
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, "socket:["))
+			return true;
+	return snapshot_error(s) < 0;
+}
+
+/* No process shows such a descriptor, so a plan would take the sender's for a private one. */
+static bool relative_awaits_descriptor(const struct tree *t, const pid_t *family, size_t count)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(family, count);
+
+	snapshot_show_hidden(s);
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
+		const char *info =
+			!tree_has(t, h->pid) && holding_is(h, "socket:[") ? holding_info(h) : NULL;
+
+		if (info && number_after(info, "\nscm_fds:", 10))
+			return true;
+	}
+	return false;
+}
+
 /* Processes keep making pipes and temporary files. A new plan shows whether those matter. */
 static bool has_same_plan(const struct job_copy *c, const struct ties *t, uint64_t digest)
 {
@@ -143,7 +171,8 @@ static bool has_same_plan(const struct job_copy *c, const struct ties *t, uint64
 	struct ties descendant;
 	struct plan plan;
 
-	if (count < 0 || !plan_make(&plan, c->spec->split->pid, t, family, (size_t)count) ||
+	if (count < 0 || relative_awaits_descriptor(&t->tree, family, (size_t)count) ||
+	    !plan_make(&plan, c->spec->split->pid, t, family, (size_t)count) ||
 	    plan_digest(&plan, t) != digest)
 		return false;
 	for (size_t i = 1; i < t->tree.count; i++)
@@ -162,10 +191,13 @@ bool borrowed_is_as_planned(const struct job_copy *c)
 		return false;
 	if (spec->split->is_tree)
 		return has_same_plan(c, &t, spec->split->digest);
-	/* The first way spares a look at all descriptors of the family. */
-	return t.tree.count == 1 &&
-	       (ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest ||
-		has_same_plan(c, &t, spec->split->plan_digest));
+	if (t.tree.count != 1)
+		return false;
+	/* This spares a look at all descriptors of the family, to which it cannot have sent any. */
+	if (ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest &&
+	    !has_socket(spec->split->pid))
+		return true;
+	return has_same_plan(c, &t, spec->split->plan_digest);
 }
 
 /* The deputy cannot look for them itself: one may be killed before it becomes a proxy. */
