@@ -83,7 +83,8 @@ static const uint16_t calls[] = {
 	SYS_pidfd_send_signal,
 };
 
-static const uint16_t input_calls[] = {SYS_ioctl, SYS_fcntl, SYS_dup, SYS_dup2, SYS_dup3};
+static const uint16_t input_calls[] = {SYS_ioctl, SYS_fcntl, SYS_dup,
+				       SYS_dup2,  SYS_dup3,  SYS_shutdown};
 
 /* The filter holds these whatever their descriptors are. All but the last read from @first. */
 static const struct {
@@ -241,13 +242,23 @@ int traps_find_path(int number)
 	return -1;
 }
 
+/* Such a change of a stand-in would not reach the other processes that have the connection. */
+static bool changes_connection(const struct held_call *call)
+{
+	const uint32_t command = (uint32_t)call->args[1];
+
+	return call->number == SYS_shutdown || (call->number == SYS_fcntl && command == F_SETFL) ||
+	       (call->number == SYS_ioctl && command == FIONBIO);
+}
+
 static bool concerns_input(const struct held_call *call)
 {
 	const uint32_t fd = (uint32_t)call->args[0];
 
-	if (call->number == SYS_ioctl)
-		return (uint32_t)call->args[1] == FIONREAD;
-	return traps_is_duplication(call) && fd != STDOUT_FILENO && fd != STDERR_FILENO;
+	if (call->number == SYS_ioctl && (uint32_t)call->args[1] == FIONREAD)
+		return true;
+	return (traps_is_duplication(call) || changes_connection(call)) && fd != STDOUT_FILENO &&
+	       fd != STDERR_FILENO;
 }
 
 struct trapped_use traps_find_use(const struct held_call *call)

@@ -59,3 +59,7 @@ try "or a copy that has passed through a socket" only_input \
 	'socket.socket(fileno=passed()).recv(1, socket.MSG_DONTWAIT)' $'b\'a\' home\nbc'
 try "poll() sees the end of that input" only_input 'ends(select.poll())' $'1 home\nabc'
 try "and so does epoll" only_input 'ends(select.epoll())' $'1 home\nabc'
+try "it comes home to change a flag that its relatives see too" only_input \
+	'os.set_blocking(0, False)' $'None home\nabc'
+try "and to shut that socket down" only_input \
+	'socket.socket(fileno=0).shutdown(socket.SHUT_RD)' $'None home\nabc'
