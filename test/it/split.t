@@ -202,7 +202,7 @@ file_on_its_way() {
 		import os, socket, tempfile, time, work
 		a, b = socket.socketpair()
 		if os.fork(): os.wait(); print(os.pread(socket.recv_fds(a, 1, 1)[1][0], 9, 0)); exit()
-		a.close(); f = tempfile.TemporaryFile(dir="."); socket.send_fds(b, [b"f"], [f.fileno()])
+		a.close(); f = tempfile.TemporaryFile(dir="."); socket.send_fds(b, [b"f"], [f.fileno()]); b.close()
 		end = time.time() + 5
 		while time.time() < end and not work.is_away(): sum(range(900000))
 		os.write(f.fileno(), b"text")

@@ -134,15 +134,14 @@ static bool is_whole_copy(const struct job_copy *c, const struct tree *t)
 	return found == (int)t->count && count == found + 1 + job_spec_has_placeholder(c->spec);
 }
 
-static bool has_socket(pid_t pid)
+/* True if the process takes a descriptor along because nobody else had it. */
+static bool has_private(const Mosix__JobSpec *spec, const struct ties *t)
 {
-	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
-
-	snapshot_show_hidden(s);
-	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
-		if (holding_is(h, "socket:["))
+	for (const struct tied_fd *fd = t->fds; fd < t->fds + t->fd_count; fd++)
+		if (fd->kind != TIED_NOTHING && fd->kind != TIED_TERMINAL &&
+		    descriptor_spec_stream_of(spec, (uint32_t)fd->number) == LINK_CONTROL)
 			return true;
-	return snapshot_error(s) < 0;
+	return false;
 }
 
 /* No process shows such a descriptor, so a plan would take the sender's for a private one. */
@@ -195,7 +194,7 @@ bool borrowed_is_as_planned(const struct job_copy *c)
 		return false;
 	/* This spares a look at all descriptors of the family, to which it cannot have sent any. */
 	if (ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest &&
-	    !has_socket(spec->split->pid))
+	    !has_private(spec, &t))
 		return true;
 	return has_same_plan(c, &t, spec->split->plan_digest);
 }
