@@ -164,8 +164,8 @@ static bool is_worth_sending(const struct watcher *w, const struct start *s, boo
  */
 static void count_run(struct watcher *w, pid_t pid, const struct diversion *d, bool is_vain)
 {
-	uint8_t *count = &w->vain_runs[hash_more(HASH_START, d->path, strlen(d->path)) %
-				       VAIN_PROGRAMS];
+	const uint64_t hash = hash_more(HASH_START, d->path, strlen(d->path));
+	uint8_t *count = &w->vain_runs[hash % VAIN_PROGRAMS];
 
 	*count = is_vain ? *count + 1 : 0;
 	if (*count < VAIN_RUNS)
