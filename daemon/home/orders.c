@@ -108,9 +108,9 @@ void job_note_stop_or_cont(struct job *j, uint32_t signal)
 	if (signal != SIGSTOP && signal != SIGCONT)
 		return;
 	j->signals.awaits_cont = signal == SIGSTOP;
-	if (signal == SIGSTOP || job_has_stopped_deputy(j))
-		j->signals.late_stop_ms = 0;
-	else if (is_stopping)
+	/* If the deputy has stopped for an earlier SIGSTOP, it may yet learn of the last one. */
+	if (signal == SIGCONT &&
+	    (job_has_stopped_deputy(j) ? clock_ms() < j->signals.late_stop_ms : is_stopping))
 		j->signals.late_stop_ms = clock_ms() + LATE_STOP_MS;
 }
 
@@ -118,6 +118,10 @@ static bool wake_if_continued(struct job *j)
 {
 	const bool is_late = clock_ms() < j->signals.late_stop_ms;
 
+	if (is_late && j->signals.awaits_cont)
+		return false;
+	/* Whoever continues the deputy ends this stop, and need not do so through us. */
+	j->signals.awaits_cont = false;
 	j->signals.late_stop_ms = 0;
 	return is_late && job_wake_deputy(j, true);
 }

@@ -175,4 +175,25 @@ while True: open(\"tick\", \"a\").write(\"x\"); time.sleep(0.002)" </dev/null >/
 		mosixctl kill -KILL $!; wait $! 2>/dev/null; rm -r "$PWD"')" ""
 }
 ! campaign || try "a SIGCONT just after a SIGSTOP is not lost" quick_turns
+
+# shellcheck disable=SC2016
+state_after() { # COMMANDS STATE
+	local state
+	lab net n2 delay 40000
+	state=$(lab sh -u alice n1 timeout -s KILL 60 bash -c 'cd "$(mktemp -d)"
+		mosix-run -n n2 python3 -uc "import time
+while True: print(); time.sleep(0.01)" </dev/null >out 2>&1 &
+		until [ -s out ]; do sleep 0.02; done; sleep 1
+		send() { for signal; do mosixctl kill -$signal $!; done; }
+		await_stop() { for _ in {1..100}; do grep -q "^State:.T" /proc/$!/status && break; sleep 0.01; done; }
+		eval "$0"; sleep 4; grep -q "^State:.T" /proc/$!/status && echo stopped || echo runs
+		send KILL; sleep 1; kill -CONT $! 2>/dev/null; wait $! 2>/dev/null; rm -r "$PWD"' "$1")
+	lab net n2 heal
+	assert_eq "$state" "$2"
+}
+try "a SIGCONT ends a second stop of which mosix-run has yet to learn" state_after \
+	'send STOP CONT; await_stop; send STOP CONT' runs
+try "or of which it learns just then" state_after 'for signal in STOP CONT STOP CONT; do send $signal; sleep 0.02; done' runs
+! campaign || try "a stop that ended without mosixctl does not undo a later one" state_after \
+	'send STOP; await_stop; sleep 2; kill -CONT $!; sleep 3; send CONT; sleep 0.5; kill -STOP $!' stopped
 try "nothing is left" wait_for 10 no_leftovers
