@@ -276,7 +276,7 @@ try "and for a mapping of a file that its parent writes" stays_for 'f = open("f"
 # The worker that has no reason to stay starts last, and its departure ends the others.
 tied_workers() {
 	gives 'False False True' <<-'SH'
-		spread python3 - <<-'PY'
+		spread python3 - <<-'PY' 2>&1 | grep -v 'waits at home beside'
 		import multiprocessing as m, os, time, work
 		def note(name): time.process_time() > 0.4 and os.makedirs(name, exist_ok=True)
 		def tiny(n): return sum(range(9000)) and n == 0 and (note("mapped") or work.is_away())
