@@ -250,6 +250,10 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   and the calls that change a file's mode, owner or times.
 - *access*(2) grants everything on _/dev/fd/N_ if the deputy keeps that descriptor. *readlink*(2) shows a
   memfd for it if the path is relative, and *linkat*(2) fails with EXDEV.
+- If a process leaves while a descriptor that it has sent is on its way to a process outside the job,
+  the two no longer share that file.
+- A child's *shutdown*(2) of a socket that is also the standard output of its relatives may have no
+  effect if the child ends at once.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.
 - The family shares _/dev/shm_ and System V IPC with its home. If *mosix-exports*(5) withholds
