@@ -160,7 +160,7 @@ static bool read_output(const struct errand *e, size_t skip, size_t most, struct
 	o = mmap(NULL, sizeof(*o), PROT_READ | PROT_WRITE,
 		 /* cppcheck-suppress invalidFunctionArg ; there is no file */
 		 MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-	if (o == MAP_FAILED)
+	if (!o || o == MAP_FAILED)
 		return false;
 	o->errand = e;
 	o->skip = skip;

@@ -93,7 +93,9 @@ bool pulls_limit_datagram(struct pulls *p, struct verdict *ret)
 	}
 	if (p->datagrams.count < DATAGRAMS_MAX)
 		return false;
-	*ret = p->datagrams.stays ? (struct verdict){.kind = VERDICT_GO_ON}
-				  : (struct verdict){.kind = VERDICT_PULL, .text = MANY_DATAGRAMS};
+	if (p->datagrams.stays)
+		*ret = (struct verdict){.kind = VERDICT_GO_ON};
+	else
+		*ret = (struct verdict){.kind = VERDICT_PULL, .text = MANY_DATAGRAMS};
 	return true;
 }
