@@ -114,6 +114,7 @@ struct job_signals {
 	uint64_t to_all; /* bit i: list[i] is for all processes */
 	/* A SIGSTOP has had no SIGCONT since. */
 	bool awaits_cont;
+	bool has_sent_stop; /* the same, even if somebody else has continued the deputy */
 	/* Until then, a stop of the deputy belongs to a SIGSTOP that has had its SIGCONT. */
 	int64_t late_stop_ms;
 };

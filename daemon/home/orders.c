@@ -107,7 +107,7 @@ void job_note_stop_or_cont(struct job *j, uint32_t signal)
 
 	if (signal != SIGSTOP && signal != SIGCONT)
 		return;
-	j->signals.awaits_cont = signal == SIGSTOP;
+	j->signals.awaits_cont = j->signals.has_sent_stop = signal == SIGSTOP;
 	/* If the deputy has stopped for an earlier SIGSTOP, it may yet learn of the last one. */
 	if (signal == SIGCONT &&
 	    (job_has_stopped_deputy(j) ? clock_ms() < j->signals.late_stop_ms : is_stopping))

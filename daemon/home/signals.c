@@ -108,7 +108,7 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 	/* A deputy stops with its job, and would stop that again. */
 	if (signal == SIGCONT && job_has_stopped_deputy(j) && job_wake_deputy(j, true))
 		return 0;
-	if (signal == SIGKILL && job_has_stopped_deputy(j))
+	if (signal == SIGKILL && j->signals.has_sent_stop && job_has_stopped_deputy(j))
 		(void)job_wake_deputy(j, false);
 	/* A job that its user has killed must not come back if its node dies now. */
 	if (signal == SIGKILL)
