@@ -120,7 +120,7 @@ static bool wake_if_continued(struct job *j)
 
 	if (is_late && j->signals.awaits_cont)
 		return false;
-	/* Whoever continues the deputy ends this stop, and need not do so through us. */
+	/* A user may continue the deputy directly, so home stops waiting for a SIGCONT. */
 	j->signals.awaits_cont = false;
 	j->signals.late_stop_ms = 0;
 	return is_late && job_wake_deputy(j, true);
