@@ -353,6 +353,7 @@ static const struct key keys[] = {
 	{"files", "sealed_trees", set_bool, offsetof(struct conf, sealed_trees), 0, 0, 0},
 	{"files", "own_nfs", set_bool, offsetof(struct conf, own_nfs), 0, 0, 0},
 	{"files", "change_log", set_bool, offsetof(struct conf, change_log), 0, 0, 0},
+	{"files", "kernel_fixes", set_bool, offsetof(struct conf, kernel_fixes), 0, 0, 0},
 	{"network", "default", set_bool, offsetof(struct conf, own_networks), 0, 0, 0},
 	{"network", "pool", set_pool, 0, 0, 0, 0},
 	{"network", "agent_check", set_listen, offsetof(struct conf, agent_listen), 0, 0, 0},

@@ -67,6 +67,7 @@ struct conf {
 	bool sealed_trees; /* [files] sealed_trees: see common/files/system_trees.h */
 	bool own_nfs;      /* [files] own_nfs: see daemon/copies/own_nfs.h */
 	bool change_log;   /* [files] change_log: see doc/files.md */
+	bool kernel_fixes; /* [files] kernel_fixes: see mfsfuse/wire/kernel_features.h */
 	bool live_moves;   /* [moves] live: copy memory while a job runs */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */
 	uint32_t move_downtime;  /* ms: copying ends when the rest can be sent in this time */
