@@ -12,7 +12,6 @@
 #include <sys/param.h>
 
 #define LIMIT_LEAST_MIB 192u
-#define SMALL_MIB 16u /* a smaller job may grow, and is not worth parking */
 #define CPU_MIB_PER_MS 4u
 #define BUS_MIB_PER_MS 64u
 
@@ -39,9 +38,14 @@ static uint32_t limit_mib(uint32_t total_mib)
 	return MIN(MAX(total_mib / 32, LIMIT_LEAST_MIB), total_mib / 4);
 }
 
+uint32_t shortage_floor_mib(uint32_t total_mib)
+{
+	return limit_mib(total_mib) / 2;
+}
+
 uint32_t shortage_pause_ms(uint32_t total_mib, uint32_t free_mib, uint32_t cpus)
 {
-	const uint32_t spare = free_mib - MIN(free_mib, limit_mib(total_mib) / 2);
+	const uint32_t spare = free_mib - MIN(free_mib, shortage_floor_mib(total_mib));
 
 	return MAX(spare / MIN(MAX(cpus, 1) * CPU_MIB_PER_MS, BUS_MIB_PER_MS), PAUSE_LEAST_MS);
 }
@@ -56,11 +60,16 @@ static bool is_as_declared(const struct tenant *t)
 	return t->need.memory_mib && t->size_mib <= t->need.memory_mib;
 }
 
+static bool is_held(const struct tenant *t)
+{
+	return t->is_held || t->awaits_turn;
+}
+
 static struct levels levels_of(const struct shortage_view *v)
 {
 	struct levels l = {.free = v->free_mib - MIN(v->free_mib, v->coming_mib),
 			   .limit = limit_mib(v->total_mib),
-			   .floor = limit_mib(v->total_mib) / 2,
+			   .floor = shortage_floor_mib(v->total_mib),
 			   .room = v->free_mib,
 			   .is_changing = v->coming_mib > 0};
 
@@ -69,7 +78,7 @@ static struct levels levels_of(const struct shortage_view *v)
 
 		l.room += t->size_mib;
 		l.promised += is_as_declared(t) ? t->need.memory_mib - t->size_mib : 0;
-		l.is_changing |= t->is_leaving && t->size_mib >= SMALL_MIB;
+		l.is_changing |= t->is_leaving && t->size_mib >= SHORTAGE_SMALL_MIB;
 	}
 	return l;
 }
@@ -87,7 +96,7 @@ static bool may_grow(const struct tenant *t, const struct levels *l)
 	/* Somebody else has thawed a frozen job that grows. */
 	if (t->state == TENANT_FROZEN)
 		return false;
-	if (is_exempt(t, l) || t->size_mib < SMALL_MIB)
+	if (is_exempt(t, l) || t->size_mib < SHORTAGE_SMALL_MIB)
 		return true;
 	return l->free >= (t->state == TENANT_LEADS && !l->is_changing ? l->floor : l->limit);
 }
@@ -121,7 +130,7 @@ static void freeze_growers(struct shortage *s, const struct shortage_view *v,
 			t->busy_ms = v->now_ms;
 		if (t->state == TENANT_UNBOUNDED && l->free >= l->limit)
 			t->state = TENANT_LEADS;
-		if (t->is_held && !t->is_leaving) {
+		if (is_held(t) && !t->is_leaving) {
 			t->action = t->state == TENANT_FROZEN ? TENANT_THAW : TENANT_KEEP;
 			t->state = TENANT_RUNS;
 		} else if ((grows || (is_sinking && t->is_busy)) && !may_grow(t, l)) {
@@ -137,15 +146,14 @@ static void freeze_all(const struct shortage_view *v, const struct levels *l)
 	for (size_t i = 0; i < v->count; i++) {
 		struct tenant *t = v->tenants[i];
 
-		if (t->state != TENANT_FROZEN && !t->is_held && !is_exempt(t, l))
+		if (t->state != TENANT_FROZEN && !is_held(t) && !is_exempt(t, l))
 			freeze(t, v->now_ms);
 	}
 }
 
 /* ------------------------------------------------------------------ thawing */
 
-/* Is positive if @a is more urgent than @b. A priority counts only among one user's jobs. */
-static int compare_urgency(const struct tenant *a, const struct tenant *b)
+int shortage_compare_urgency(const struct tenant *a, const struct tenant *b)
 {
 	if (a->need.rank != b->need.rank)
 		return a->need.rank - b->need.rank;
@@ -155,8 +163,8 @@ static int compare_urgency(const struct tenant *a, const struct tenant *b)
 /* The larger job goes first, because it costs more to park. */
 static bool is_before(const struct tenant *a, const struct tenant *b)
 {
-	if (compare_urgency(a, b))
-		return compare_urgency(a, b) > 0;
+	if (shortage_compare_urgency(a, b))
+		return shortage_compare_urgency(a, b) > 0;
 	if (is_as_declared(a) != is_as_declared(b))
 		return is_as_declared(a);
 	return a->size_mib > b->size_mib;
@@ -233,7 +241,7 @@ static void park(struct tenant *t, const struct levels *l, uint64_t attainable)
 /* True if @head does better to wait for the end of @t than to have it parked. */
 static bool is_awaited(const struct tenant *t, const struct tenant *head, int64_t now_ms)
 {
-	return t->state != TENANT_FROZEN && !t->is_held && now_ms < t->busy_ms + IDLE_MS &&
+	return t->state != TENANT_FROZEN && !is_held(t) && now_ms < t->busy_ms + IDLE_MS &&
 	       now_ms < head->frozen_ms + WAIT_MS;
 }
 
@@ -246,10 +254,11 @@ static struct tenant *find_victim(const struct shortage_view *v, const struct te
 	for (size_t i = 0; i < v->count; i++) {
 		struct tenant *t = v->tenants[i];
 
-		if (t == head || t->action != TENANT_KEEP || t->size_mib < SMALL_MIB ||
+		if (t == head || t->action != TENANT_KEEP || t->size_mib < SHORTAGE_SMALL_MIB ||
 		    !could_resume(t, attainable))
 			continue;
-		if (head && compare_urgency(t, head) >= 0 && is_awaited(t, head, v->now_ms))
+		if (head && shortage_compare_urgency(t, head) >= 0 &&
+		    is_awaited(t, head, v->now_ms))
 			continue;
 		if (!last || is_before(last, t))
 			last = t;
@@ -265,7 +274,7 @@ static bool has_hope(const struct shortage *s, const struct shortage_view *v,
 	for (size_t i = 0; i < v->count; i++) {
 		const struct tenant *t = v->tenants[i];
 
-		if (t != head && t->size_mib >= SMALL_MIB &&
+		if (t != head && t->size_mib >= SHORTAGE_SMALL_MIB &&
 		    (may_retry || is_awaited(t, head, v->now_ms)))
 			return true;
 	}
@@ -288,7 +297,7 @@ static void relieve(struct shortage *s, const struct shortage_view *v, const str
 	const bool can_yield = could_resume(head, here);
 
 	/* A more urgent job is parked only if the head itself cannot be. */
-	if (victim && (compare_urgency(victim, head) <= 0 || !can_yield))
+	if (victim && (shortage_compare_urgency(victim, head) <= 0 || !can_yield))
 		park(victim, l, here);
 	else if (has_hope(s, v, head))
 		return;

@@ -17,6 +17,7 @@
 #include "policy/queue/wish.h"
 
 #define SHORTAGE_GROWTH_MIB 4u /* a smaller change of memory is noise */
+#define SHORTAGE_SMALL_MIB 16u /* a smaller job may grow, and is not worth parking */
 
 enum tenant_state {
 	TENANT_RUNS,
@@ -32,8 +33,9 @@ struct tenant {
 	/* The caller sets these before each decision. */
 	struct need need;
 	uint32_t size_mib;
+	uint32_t swapped_mib;   /* of that */
 	uint32_t elsewhere_mib; /* all memory of the largest other node that would take it */
-	bool is_busy;           /* it has used the CPU since the last decision */
+	bool is_busy;           /* it has used the CPU or the swap since the last decision */
 	bool is_held;           /* it is frozen for another reason */
 	bool is_leaving;        /* it is moving, or being saved */
 	bool can_park;
@@ -43,6 +45,11 @@ struct tenant {
 	uint32_t base_mib; /* the size from which growth counts */
 	int64_t busy_ms, frozen_ms;
 
+	/* These start zeroed, and belong to swapping.h. */
+	bool awaits_turn; /* it is to be frozen, whatever its state, so that others fit */
+	bool is_seen;
+	int64_t turn_ms; /* when it last got a turn */
+
 	enum tenant_action action;
 	uint32_t resume_mib; /* with TENANT_PARK: what must be free where it resumes */
 };
@@ -50,7 +57,7 @@ struct tenant {
 struct shortage_view {
 	int64_t now_ms;
 	uint32_t total_mib, reserve_mib;
-	uint32_t free_mib;   /* before the kernel kills; includes page cache and swap */
+	uint32_t free_mib;   /* before the kernel kills; includes page cache and usable swap */
 	uint32_t coming_mib; /* of that, what jobs will take that are moving here or resuming */
 	struct tenant *const *tenants;
 	size_t count;
@@ -67,6 +74,10 @@ struct shortage {
 /* Returns how long jobs on @cpus CPUs need at least to make @free_mib critical. */
 uint32_t shortage_pause_ms(uint32_t total_mib, uint32_t free_mib, uint32_t cpus);
 bool shortage_is_near(uint32_t total_mib, uint32_t free_mib);
+/* Returns the free memory that jobs leave to the programs that move and save them. */
+uint32_t shortage_floor_mib(uint32_t total_mib);
+/* Is positive if @a is more urgent than @b. A priority counts only among one user's jobs. */
+int shortage_compare_urgency(const struct tenant *a, const struct tenant *b);
 /* Sets the action and the state of each tenant. */
 void shortage_decide(struct shortage *s, const struct shortage_view *v);
 

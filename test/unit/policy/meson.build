@@ -19,5 +19,7 @@ unit_tests += {
   'policy_room': [[], [dep_policy]],
   'policy_share': [[], [dep_policy]],
   'policy_shortage': [[], [dep_policy]],
+  'policy_swapping': [[], [dep_policy]],
   'policy_talk': [[], [dep_policy]],
+  'policy_weight': [[], [dep_policy]],
 }

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lets jobs take turns in memory, and keeps them from the owner's; see swapping.h. */
+#include "policy/memory/swapping.h"
+
+#include <sys/param.h>
+
+enum {
+	WINDOW_MS = 900,     /* over which the reads from swap are counted */
+	SLOW_KIB = 256,      /* per second: a spinning disk thrashes at this rate */
+	FAST_KIB = 32768,    /* per second: thrashing, even if most CPUs of the node have work */
+	STALLED_LEAST = 100, /* see struct swap_view */
+	ACTIVE_MS = 5000,    /* after its last work, for which a job keeps its memory */
+	SETTLE_MS = 5000,    /* until a freeze has certainly stopped a job */
+	TURN_LEAST_MS = 600000,
+	TURN_MS_PER_MIB = 200, /* a disk with 200 MB/s spends a twentieth of this on the change */
+	FENCE_PERCENT = 40,    /* of the swap: jobs then have the larger part when it is full */
+	FULL_PERCENT = 95,
+};
+
+uint32_t swapping_usable_mib(uint32_t total_mib, uint32_t free_mib)
+{
+	return free_mib - MIN(free_mib, total_mib / 5);
+}
+
+static void note_thrashing(struct swapping *s, const struct swap_view *w, int64_t now_ms)
+{
+	uint64_t rate;
+
+	if (now_ms < s->counted_ms + WINDOW_MS)
+		return;
+	rate = (w->swapped_in_kib - MIN(w->swapped_in_kib, s->swapped_in_kib)) * 1000 /
+	       (uint64_t)(now_ms - s->counted_ms);
+	s->is_thrashing = s->counted_ms && rate >= SLOW_KIB &&
+			  (rate >= FAST_KIB || !w->stalled || w->stalled >= STALLED_LEAST);
+	s->has_thrashed |= s->is_thrashing;
+	s->swapped_in_kib = w->swapped_in_kib;
+	s->counted_ms = now_ms;
+}
+
+static uint32_t resident_mib(const struct tenant *t)
+{
+	return t->size_mib - MIN(t->size_mib, t->swapped_mib);
+}
+
+/* Returns the memory that the jobs have or can get without swapping the owner's programs. */
+static uint64_t room_mib(const struct shortage_view *v, const struct swap_view *w)
+{
+	uint64_t room = w->ram_mib;
+
+	for (size_t i = 0; i < v->count; i++)
+		room += resident_mib(v->tenants[i]);
+	return room;
+}
+
+/* ------------------------------------------------------------------ the line */
+
+static bool is_in_line(const struct tenant *t, int64_t now_ms)
+{
+	return t->size_mib >= SHORTAGE_SMALL_MIB && t->state != TENANT_FROZEN && !t->is_held &&
+	       !t->is_leaving && (t->awaits_turn || t->is_busy || now_ms < t->busy_ms + ACTIVE_MS);
+}
+
+/* Among equals, the one goes first that needs the least from the disk. */
+static bool is_before(const struct tenant *a, const struct tenant *b)
+{
+	if (shortage_compare_urgency(a, b))
+		return shortage_compare_urgency(a, b) > 0;
+	if (a->turn_ms != b->turn_ms)
+		return a->awaits_turn ? a->turn_ms < b->turn_ms : a->turn_ms > b->turn_ms;
+	return (uint64_t)resident_mib(a) * b->size_mib > (uint64_t)resident_mib(b) * a->size_mib;
+}
+
+/* Returns the first in line that waits, or that runs, and that this decision has not yet seen. */
+static struct tenant *take_next(const struct shortage_view *v, bool waits)
+{
+	struct tenant *next = NULL;
+
+	for (size_t i = 0; i < v->count; i++) {
+		struct tenant *t = v->tenants[i];
+
+		if (!t->is_seen && t->awaits_turn == waits && is_in_line(t, v->now_ms) &&
+		    (!next || is_before(t, next)))
+			next = t;
+	}
+	if (next)
+		next->is_seen = true;
+	return next;
+}
+
+static void give_turn(struct tenant *t, int64_t now_ms)
+{
+	t->awaits_turn = false;
+	t->busy_ms = t->turn_ms = now_ms;
+}
+
+/* The running jobs may be waiting for it, or never end. */
+static bool is_overdue(const struct swapping *s, const struct tenant *t, int64_t now_ms)
+{
+	return now_ms >= MAX(t->frozen_ms, s->turned_ms) +
+				 MAX(TURN_LEAST_MS, (int64_t)t->size_mib * TURN_MS_PER_MIB);
+}
+
+/* Returns true if any job still waits. */
+static bool release_thawed(const struct shortage_view *v)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < v->count; i++) {
+		struct tenant *t = v->tenants[i];
+
+		/* Its user has frozen it too, or its guest has thawed it for a signal. */
+		if (t->awaits_turn && !t->is_leaving &&
+		    (t->is_held || (t->is_busy && v->now_ms >= t->frozen_ms + SETTLE_MS)))
+			give_turn(t, v->now_ms);
+		t->is_seen = false;
+		any |= t->awaits_turn;
+	}
+	return any;
+}
+
+void swapping_decide(struct swapping *s, const struct shortage_view *v, const struct swap_view *w)
+{
+	const uint64_t room = room_mib(v, w), floor = shortage_floor_mib(v->total_mib);
+	const struct tenant *first = NULL;
+	uint64_t taken = 0;
+	struct tenant *t;
+
+	note_thrashing(s, w, v->now_ms);
+	if (!release_thawed(v) && !s->is_thrashing)
+		return;
+	while ((t = take_next(v, false))) {
+		if (first && s->is_thrashing && taken + t->size_mib > room) {
+			t->awaits_turn = true;
+			t->frozen_ms = v->now_ms;
+			continue;
+		}
+		taken += t->size_mib;
+		first = first ? first : t;
+	}
+	while ((t = take_next(v, true))) {
+		const bool fits = !first || taken + t->size_mib + floor <= room;
+
+		if (!fits && shortage_compare_urgency(t, first) <= 0 &&
+		    !is_overdue(s, t, v->now_ms))
+			continue;
+		s->turned_ms = fits ? s->turned_ms : v->now_ms;
+		taken += t->size_mib;
+		first = first && fits ? first : t;
+		give_turn(t, v->now_ms);
+	}
+}
+
+uint64_t swapping_fence_mib(const struct swapping *s, const struct shortage_view *v,
+			    const struct swap_view *w)
+{
+	const uint64_t room = room_mib(v, w), floor = shortage_floor_mib(v->total_mib);
+	bool is_needed = s->has_thrashed || w->used_percent >= FENCE_PERCENT;
+
+	for (size_t i = 0; i < v->count; i++)
+		is_needed |= v->tenants[i]->state == TENANT_UNBOUNDED;
+	if (!is_needed || w->used_percent >= FULL_PERCENT)
+		return 0;
+	/* Small jobs must not pay for a shortage that the owner has caused. */
+	return MAX(room, 2 * floor) - floor;
+}
