@@ -7,13 +7,15 @@ if dep_systemd_dev.found()
     pkgconfig_define: ['prefix', get_option('prefix')])
 endif
 
-configure_file(
-  input: 'mosixd.service.in',
-  output: 'mosixd.service',
-  configuration: {'sbindir': sbindir},
-  install: true,
-  install_dir: systemd_units,
-)
+foreach unit : ['mosixd.service', 'mosix-jobs.service']
+  configure_file(
+    input: unit + '.in',
+    output: unit,
+    configuration: {'sbindir': sbindir, 'libexecdir': libexecdir},
+    install: true,
+    install_dir: systemd_units,
+  )
+endforeach
 install_data('mfs.mount', install_dir: systemd_units)
 meson.add_install_script('install-config', meson.current_source_dir() / 'mosixd.conf',
   get_option('prefix') / get_option('sysconfdir') / 'mosix')

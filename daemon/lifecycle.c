@@ -22,6 +22,7 @@
 #include "daemon/api/requests.h"
 #include "daemon/balance/admin_commands.h"
 #include "daemon/balance/balancer.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/kernel_limits.h"
 #include "daemon/base/replacement.h"
 #include "daemon/base/service_manager.h"
@@ -195,6 +196,7 @@ void mosixd_free(struct mosixd *d)
 	queue_free();
 	copies_free(d);
 	memory_guard_free(d);
+	jobs_cgroup_done();
 	guest_pool_free(d);
 	nodes_free(d);
 	pending_requests_free(d);

@@ -31,6 +31,7 @@ lib_daemon = static_library('daemon',
   'base/counters.c',
   'base/events.c',
   'base/instance.c',
+  'base/jobs_cgroup.c',
   'base/kernel_limits.c',
   'base/local_socket.c',
   'base/process.c',
@@ -233,6 +234,13 @@ dep_daemon = declare_dependency(
 # Fixed options give every build with one compiler the same benchmark, so nodes can be compared.
 executable('mosix-speed', 'sample/speed_main.c', 'sample/speed_benchmark.c',
   override_options: ['b_sanitize=none', 'b_coverage=false', 'optimization=2'],
+  include_directories: root_inc,
+  install: true,
+  install_dir: libexecdir,
+)
+
+executable('mosix-anchor', 'anchor_main.c',
+  override_options: ['b_sanitize=none', 'b_coverage=false'],
   include_directories: root_inc,
   install: true,
   install_dir: libexecdir,

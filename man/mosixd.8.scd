@@ -105,6 +105,25 @@ home's decision.
 	Tell the other nodes that this node is leaving, stop serving files to them, and flush their
 	changes to disk. The service sends this signal when the machine shuts down.
 
+# CONTROL GROUPS
+
+Jobs run in _mosix-jobs.service_, which _mosixd.service_ starts. Stopping or restarting either unit
+does not end them. *mosixd* sets the CPU weight of that unit, so that niced jobs give way to the
+programs of the node's users. Each job has its own memory cgroup there, which gives its size and lets
+*systemd-oomd*(8) choose it.
+
+Jobs run in _mosixd.service_ instead, without these advantages:
+
+- if you have limited that unit or _system.slice_, as with *MemoryMax=*, *CPUQuota=* or
+  *AllowedCPUs=*, so that the limit covers the jobs;
+- if _mosix-jobs.service_ does not run. Stop it and then mask it if other settings of
+  _mosixd.service_, such as *IPAddressDeny=*, are to cover the jobs. Keep that order, because
+  systemd kills all processes of a masked unit when it stops;
+- after an upgrade from a release before 0.8.0.
+
+A node changes between the two places at the start of a job, when it has no other job. Drain it to
+bring that about.
+
 # REQUIREMENTS
 
 *mosixd* must run as root with control groups v2 mounted at _/sys/fs/cgroup_; *mosix*(7) has the

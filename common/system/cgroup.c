@@ -42,11 +42,28 @@ int cgroup_open_file(const char *path, const char *name)
 	return fd < 0 ? -errno : fd;
 }
 
-static int write_file(const char *path, const char *name, const char *text)
+int cgroup_write(const char *path, const char *name, const char *text)
 {
 	_cleanup_fd_ int group = open_group(path);
 
 	return group < 0 ? group : file_write_at(group, name, text);
+}
+
+struct cgroup_path cgroup_below(const char *path, const char *name)
+{
+	struct cgroup_path p;
+
+	if ((size_t)snprintf(p.s, sizeof(p.s), "%s/%s", path, name) >= sizeof(p.s))
+		*p.s = '\0';
+	return p;
+}
+
+int cgroup_enable(const char *path, const char *controller)
+{
+	char text[32];
+
+	snprintf(text, sizeof(text), "+%s", controller);
+	return cgroup_write(path, "cgroup.subtree_control", text);
 }
 
 /* Reads the number after "@key " in a flat keyed file. */
@@ -128,6 +145,28 @@ int cgroup_name_of(pid_t pid, char *ret, size_t size)
 	return read_cgroup_name(proc_path(pid, "cgroup").s, ret, size);
 }
 
+bool cgroup_to_jobs_unit(char *group)
+{
+	static const char service[] = "/system.slice/mosixd.service",
+			  unit[] = "/mosix-jobs.service";
+	const size_t len = strlen(group);
+
+	if (len < strlen(service) || strcmp(group + len - strlen(service), service) != 0)
+		return false;
+	memcpy(group + len - strlen(service), unit, sizeof(unit));
+	return true;
+}
+
+const char *cgroup_rest_of_job(const char *name, const char *unit)
+{
+	static const char jobs[] = "/jobs/";
+	const size_t len = strlen(unit);
+
+	if (strncmp(name, unit, len) != 0 || strncmp(name + len, jobs, strlen(jobs)) != 0)
+		return NULL;
+	return name + len + strlen(jobs);
+}
+
 /* ------------------------------------------------------------------ lifecycle */
 
 int cgroup_create(const char *path)
@@ -187,7 +226,7 @@ int cgroup_enter(const char *path, pid_t pid)
 	char text[16];
 
 	snprintf(text, sizeof(text), "%d", (int)pid);
-	return write_file(path, "cgroup.procs", text);
+	return cgroup_write(path, "cgroup.procs", text);
 }
 
 pid_t cgroup_fork(const char *path, uint64_t flags, int *ret_pidfd)
@@ -252,14 +291,14 @@ static int wait_event(const char *path, const char *key, uint64_t want, int time
 
 int cgroup_freeze(const char *path, int timeout_ms)
 {
-	const int r = write_file(path, "cgroup.freeze", "1");
+	const int r = cgroup_write(path, "cgroup.freeze", "1");
 
 	return r < 0 ? r : wait_event(path, "frozen", 1, timeout_ms);
 }
 
 int cgroup_thaw(const char *path)
 {
-	return write_file(path, "cgroup.freeze", "0");
+	return cgroup_write(path, "cgroup.freeze", "0");
 }
 
 bool cgroup_is_freeze_requested(const char *path)
@@ -278,7 +317,7 @@ bool cgroup_is_frozen(const char *path)
 
 int cgroup_kill(const char *path, int timeout_ms)
 {
-	const int r = write_file(path, "cgroup.kill", "1");
+	const int r = cgroup_write(path, "cgroup.kill", "1");
 
 	return r < 0 ? r : wait_event(path, "populated", 0, timeout_ms);
 }

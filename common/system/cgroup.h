@@ -7,6 +7,7 @@
 #ifndef MOSIX_COMMON_SYSTEM_CGROUP_H
 #define MOSIX_COMMON_SYSTEM_CGROUP_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,6 +17,23 @@
 int cgroup_self(char *ret, size_t size);
 /* Gets the cgroup of a process as the kernel names it, such as "/system.slice/…". */
 int cgroup_name_of(pid_t pid, char *ret, size_t size);
+/*
+ * Turns the path or name of mosixd's service into that of mosix-jobs.service, which is shorter.
+ * Returns false, and changes nothing, if @group is not where systemd puts that service by default.
+ */
+bool cgroup_to_jobs_unit(char *group);
+/* Returns the rest of the cgroup @name after "@unit/jobs/", or NULL if it begins otherwise. */
+const char *cgroup_rest_of_job(const char *name, const char *unit);
+
+struct cgroup_path {
+	char s[PATH_MAX];
+};
+
+/* Returns "@path/@name". A path that is too long becomes "", which names no file. */
+struct cgroup_path cgroup_below(const char *path, const char *name);
+int cgroup_write(const char *path, const char *name, const char *text);
+/* Enables a controller for the cgroups directly below @path. */
+int cgroup_enable(const char *path, const char *controller);
 /* Opens the cgroup's file @name for reading. Returns the descriptor or a negative errno. */
 int cgroup_open_file(const char *path, const char *name);
 int cgroup_create(const char *path);

@@ -10,6 +10,7 @@
 
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_cgroup.h"
 
@@ -27,12 +28,8 @@ static int make_group(const struct mosixd *d, const char *name, struct err *e)
 	return r < 0 && r != -EEXIST ? err_sys(e, r, "Cannot make the control group %s", path) : 0;
 }
 
-/* systemd-oomd chooses among the innermost groups, which ManagedOOMPreference does not reach. */
-static void hide_from_oomd(const struct mosixd *d, const char *name)
+void cgroups_hide_from_oomd(const char *path)
 {
-	char path[CGROUP_PATH_MAX + 16];
-
-	snprintf(path, sizeof(path), "%s/%s", d->cgroup, name);
 	(void)setxattr(path, "user.oomd_omit", "1", 1, 0);
 }
 
@@ -46,29 +43,29 @@ static void strip_suffix(char *path, const char *end)
 
 int cgroups_init(struct mosixd *d, struct err *e)
 {
-	char path[CGROUP_PATH_MAX + 16];
+	char path[CGROUP_PATH_MAX + 16], name[CGROUP_PATH_MAX];
 	struct err limits;
 	int r;
 
 	r = cgroup_self(d->cgroup, sizeof(d->cgroup));
 	if (r == 0)
-		r = cgroup_name_of(getpid(), d->cgroup_name, sizeof(d->cgroup_name));
+		r = cgroup_name_of(getpid(), name, sizeof(name));
 	if (r < 0)
 		return err_sys(e, r,
 			       "Cannot find my control group; MOSIX needs control groups v2 at "
 			       "/sys/fs/cgroup");
 	strip_suffix(d->cgroup, OWN_GROUP);
-	strip_suffix(d->cgroup_name, OWN_GROUP);
-	strip_suffix(d->cgroup_name, "/");
+	strip_suffix(name, OWN_GROUP);
+	strip_suffix(name, "/");
 	r = make_group(d, "main", e);
 	if (r == 0)
 		r = make_group(d, "guests", e);
 	if (r == 0)
-		r = make_group(d, "jobs", e);
+		r = jobs_cgroup_init(d->cgroup, name, e);
 	if (r < 0)
 		return r;
-	hide_from_oomd(d, "main");
-	hide_from_oomd(d, "guests");
+	cgroups_hide_from_oomd(cgroup_below(d->cgroup, "main").s);
+	cgroups_hide_from_oomd(cgroup_below(d->cgroup, "guests").s);
 	snprintf(path, sizeof(path), "%s" OWN_GROUP, d->cgroup);
 	r = cgroup_enter(path, 0);
 	if (r < 0)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The cgroup subtree that is delegated to mosixd: main (the daemon), guests (guest and worker
- * processes) and jobs/HOME.SEQ.GEN (the copies, created by their guests). Controllers stay off
- * unless users have limits (daemon/base/user_cgroup.h).
+ * The cgroup subtree that is delegated to mosixd: main (the daemon) and guests (guest and worker
+ * processes, and the programs of /mfs). The copies' cgroups are in daemon/base/jobs_cgroup.h.
  */
 #ifndef MOSIX_DAEMON_BASE_CGROUPS_H
 #define MOSIX_DAEMON_BASE_CGROUPS_H
@@ -17,5 +16,7 @@ struct mosixd;
 
 /* Finds the subtree, creates its groups and moves this process into main. */
 int cgroups_init(struct mosixd *d, struct err *e);
+/* systemd-oomd chooses among the innermost groups, which ManagedOOMPreference does not reach. */
+void cgroups_hide_from_oomd(const char *path);
 
 #endif

@@ -52,9 +52,8 @@ struct mosixd {
 	bool must_restart;         /* exiting in order to restart with another number or address */
 	bool full_mesh;            /* every node links to every other (cluster/links.h) */
 	bool stopping;             /* shutting down: do not report what ends now */
-	/* The delegated cgroup subtree, which contains main, guests and jobs. */
-	char cgroup[CGROUP_PATH_MAX];      /* path in the file system */
-	char cgroup_name[CGROUP_PATH_MAX]; /* path as in /proc/PID/cgroup */
+	/* The path of the delegated cgroup subtree, which contains main and guests. */
+	char cgroup[CGROUP_PATH_MAX];
 	/* Names a file-system process that is not known to apply the exports to jobs; or NULL. */
 	const char *unaware_helper;
 

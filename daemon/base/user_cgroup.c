@@ -15,8 +15,10 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
-#include "daemon/base/cgroups.h"
+#include "common/system/kernel_file.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 
 #define CPU_PERIOD_USEC 100000ul
@@ -50,50 +52,51 @@ static bool is_limit_set(const struct cgroup_limit *l)
 	return strcmp(l->value, "max") != 0;
 }
 
-static int write_cgroup_file(const struct mosixd *d, const char *cgroup, const char *file,
-			     const char *text)
-{
-	char path[CGROUP_PATH_MAX + 96];
-
-	snprintf(path, sizeof(path), "%s%s/%s", d->cgroup, cgroup, file);
-	return file_write_at(AT_FDCWD, path, text);
-}
-
 /* Enables @controller for the users' cgroups, which requires enabling it in each ancestor. */
-static int enable_controller(const struct mosixd *d, const char *controller)
+static int enable_controller(const char *controller)
 {
-	char text[32];
-	int r;
+	const int r = cgroup_enable(cgroup_below(jobs_cgroup_path(), "..").s, controller);
 
-	snprintf(text, sizeof(text), "+%s", controller);
-	r = write_cgroup_file(d, "", "cgroup.subtree_control", text);
-	return r < 0 ? r : write_cgroup_file(d, "/jobs", "cgroup.subtree_control", text);
+	return r < 0 ? r : cgroup_enable(jobs_cgroup_path(), controller);
 }
 
-static bool is_limit_in_force(const struct mosixd *d, const char *cgroup,
-			      const struct cgroup_limit *l)
+static bool is_limit_in_force(const char *cgroup, const struct cgroup_limit *l)
 {
-	_cleanup_free_ char *text = NULL;
-	char path[CGROUP_PATH_MAX + 96];
+	char text[sizeof(l->value)];
 
-	snprintf(path, sizeof(path), "%s%s/%s", d->cgroup, cgroup, l->file);
-	if (file_read_at(AT_FDCWD, path, sizeof(l->value), &text, NULL) < 0)
+	if (!kernel_file_read(cgroup, l->file, text, sizeof(text)))
 		return false;
 	text[strcspn(text, "\n")] = '\0';
 	return strcmp(text, l->value) == 0;
 }
 
-static int set_limit(const struct mosixd *d, const char *cgroup, const struct cgroup_limit *l)
+static int set_limit(const char *cgroup, const struct cgroup_limit *l)
 {
 	int r = FAIL_POINT("daemon/user-limit");
 
 	if (r < 0 || TEST_NUMBER("daemon/skip-user-limits", 0))
 		return r;
 	/* Each write to cpu.max gives the cgroup a fresh quota. */
-	if (is_limit_in_force(d, cgroup, l))
+	if (is_limit_in_force(cgroup, l))
 		return 0;
-	r = enable_controller(d, l->controller);
-	return r < 0 ? r : write_cgroup_file(d, cgroup, l->file, l->value);
+	r = enable_controller(l->controller);
+	return r < 0 ? r : cgroup_write(cgroup, l->file, l->value);
+}
+
+/*
+ * Linux limits swap apart from memory, so a limit on their sum allows none. Jobs that are in the
+ * swap already keep it, because the kernel would kill them. A kernel without swap lacks these
+ * files.
+ */
+static void limit_swap(const struct mosixd *d, const char *cgroup)
+{
+	char text[32];
+
+	if (!d->config.conf.user_memory)
+		(void)cgroup_write(cgroup, "memory.swap.max", "max");
+	else if (kernel_file_read(cgroup, "memory.swap.current", text, sizeof(text)) &&
+		 number_after(text, "", 10) == 0)
+		(void)cgroup_write(cgroup, "memory.swap.max", "0");
 }
 
 /* Sets as many limits as it can, and fails if one is missing. */
@@ -107,9 +110,9 @@ static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
 		int r = 0;
 
 		if (is_limit_set(l))
-			r = set_limit(d, cgroup, l);
+			r = set_limit(cgroup, l);
 		else /* the file is missing if the limit was never set */
-			(void)write_cgroup_file(d, cgroup, l->file, l->value);
+			(void)cgroup_write(cgroup, l->file, l->value);
 		if (r < 0)
 			result = err_set(e, r,
 					 "Users' jobs cannot be limited as [users] says: %s of "
@@ -117,6 +120,7 @@ static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
 					 "%s controller to mosixd, or remove the limit",
 					 l->file, strerror(-r), l->controller);
 	}
+	limit_swap(d, cgroup);
 	return result;
 }
 
@@ -127,40 +131,43 @@ bool user_is_limited(const struct mosixd *d, uint32_t uid)
 	return uid != 0 && (c->user_memory || c->user_processes || c->user_cpus);
 }
 
+struct cgroup_path user_cgroup_path(uint32_t uid)
+{
+	char name[32];
+
+	snprintf(name, sizeof(name), JOB_USER_GROUP "%u", uid);
+	return cgroup_below(jobs_cgroup_path(), name);
+}
+
 int user_cgroup_prepare(struct mosixd *d, uint32_t uid, struct err *e)
 {
-	char cgroup[32], path[CGROUP_PATH_MAX + 48];
-	int r;
+	const struct cgroup_path path = user_cgroup_path(uid);
+	int r = cgroup_create(path.s);
 
-	snprintf(cgroup, sizeof(cgroup), "/jobs/" JOB_USER_GROUP "%u", uid);
-	snprintf(path, sizeof(path), "%s%s", d->cgroup, cgroup);
-	r = cgroup_create(path);
+	if (r == 0 && jobs_cgroup_counts_memory())
+		(void)cgroup_enable(path.s, "memory");
 	if (r < 0 && r != -EEXIST)
 		err_sys(e, r, "Users' jobs cannot be limited as [users] says: cannot make %s",
-			path);
+			path.s);
 	else
-		r = set_limits(d, cgroup, e);
+		r = set_limits(d, path.s, e);
 	if (r < 0)
 		log_err("%s", e->text);
 	return r;
 }
 
-void user_cgroup_remove_if_empty(struct mosixd *d, uint32_t uid)
+void user_cgroup_remove_if_empty(uint32_t uid)
 {
-	char path[CGROUP_PATH_MAX + 48];
-
-	snprintf(path, sizeof(path), "%s/jobs/" JOB_USER_GROUP "%u", d->cgroup, uid);
-	(void)rmdir(path);
+	(void)rmdir(user_cgroup_path(uid).s);
 }
 
 int user_cgroups_update(struct mosixd *d, struct err *e)
 {
 	_cleanup_dir_ DIR *dir = NULL;
-	char path[CGROUP_PATH_MAX + 16];
+	const char *path = jobs_cgroup_path();
 	const struct dirent *entry;
 	int result;
 
-	snprintf(path, sizeof(path), "%s/jobs", d->cgroup);
 	result = fd_opendir(AT_FDCWD, path, &dir);
 	if (result < 0)
 		return err_sys(e, result, "Cannot apply [users] to the jobs in %s", path);
@@ -169,8 +176,7 @@ int user_cgroups_update(struct mosixd *d, struct err *e)
 
 		if (strncmp(entry->d_name, JOB_USER_GROUP, strlen(JOB_USER_GROUP)) != 0)
 			continue;
-		snprintf(path, sizeof(path), "/jobs/%.64s", entry->d_name);
-		r = set_limits(d, path, e);
+		r = set_limits(d, cgroup_below(path, entry->d_name).s, e);
 		if (r < 0)
 			result = r;
 	}

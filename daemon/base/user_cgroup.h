@@ -11,18 +11,20 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/system/cgroup.h"
 
 struct mosixd;
 
 /* True if a new copy of user @uid belongs in that user's cgroup, and not directly in jobs. */
 bool user_is_limited(const struct mosixd *d, uint32_t uid);
+struct cgroup_path user_cgroup_path(uint32_t uid);
 /*
  * Creates the user's cgroup if it is missing, and makes sure that it has all limits. If that fails,
  * the node must refuse the copy. Logs the failure too; @e must not be NULL.
  */
 int user_cgroup_prepare(struct mosixd *d, uint32_t uid, struct err *e);
 /* Removes the user's cgroup if it is empty. */
-void user_cgroup_remove_if_empty(struct mosixd *d, uint32_t uid);
+void user_cgroup_remove_if_empty(uint32_t uid);
 /* Applies the configured limits to the existing users' cgroups. Fails if one lacks a limit. */
 int user_cgroups_update(struct mosixd *d, struct err *e);
 

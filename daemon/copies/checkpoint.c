@@ -35,7 +35,7 @@ static const char *save_obstacle(const struct copy *c)
 	return c->checkpoint_req || c->frozen_for_dead_home ? "The job is busy; try again" : NULL;
 }
 
-/* An eighth is left out, because other programs vary and rss counts shared pages many times. */
+/* An eighth is left out, because other programs vary and the sizes of jobs are estimates. */
 static uint64_t grantable_bytes(struct mosixd *d)
 {
 	const struct sample_headroom h = sample_read_headroom(d);
@@ -70,6 +70,7 @@ int copies_on_checkpoint_request(struct mosixd *d, uint32_t from, Mosix__Checkpo
 			m->parking->room = grantable_bytes(d);
 		}
 		c->checkpoint_req = m->req;
+		copy_usage_on_change(c);
 		(void)copy_send(c, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &m->base);
 	}
 	return 0;

@@ -21,8 +21,10 @@
 #include "common/system/child.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
+#include "daemon/base/user_cgroup.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/copy_state.h"
 #include "daemon/copies/need.h"
@@ -79,15 +81,16 @@ void copy_set_state(struct copy *c, Mosix__GuestState state)
 	c->state = state;
 	c->d->copies->foreign_count += copy_is_live_and_foreign(c);
 	c->state_known = true;
+	copy_usage_on_change(c);
 }
 
 void copy_cgroup(const struct copy *c, char *ret, size_t size)
 {
-	if (c->in_user_cgroup)
-		snprintf(ret, size, "%s/jobs/" JOB_USER_GROUP "%u/%s", c->d->cgroup, c->uid,
-			 copy_title(c));
-	else
-		snprintf(ret, size, "%s/jobs/%s", c->d->cgroup, copy_title(c));
+	const struct cgroup_path user = user_cgroup_path(c->uid);
+	const char *above = c->in_user_cgroup ? user.s : jobs_cgroup_path();
+
+	if ((size_t)snprintf(ret, size, "%s/%s", above, copy_title(c)) >= size)
+		*ret = '\0';
 }
 
 static int repair_calls(void *cgroup)
@@ -207,17 +210,15 @@ void copies_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 struct copy *copies_find_pid(struct mosixd *d, pid_t pid)
 {
 	char path[CGROUP_PATH_MAX];
-	size_t len = strlen(d->cgroup_name);
+	const char *rest;
 	uint64_t job;
 	uint32_t gen;
 
 	for (struct copy *c = d->copies->table; c; c = c->hh.next)
 		if (c->process.pid == pid && !c->process_ended)
 			return c;
-	if (cgroup_name_of(pid, path, sizeof(path)) < 0 ||
-	    strncmp(path, d->cgroup_name, len) != 0 ||
-	    strncmp(path + len, "/jobs/", strlen("/jobs/")) != 0 ||
-	    !jobid_from_group(path + len + strlen("/jobs/"), &job, &gen))
+	rest = cgroup_name_of(pid, path, sizeof(path)) < 0 ? NULL : jobs_cgroup_rest(path);
+	if (!rest || !jobid_from_group(rest, &job, &gen))
 		return NULL;
 	return copies_find(d, job, gen);
 }

@@ -37,7 +37,8 @@ struct copies {
 	struct local_socket *socket;
 	bool all_known; /* every copy from an earlier daemon is accounted for */
 	struct traffic_sampler traffic;
-	uint64_t jobs_usec; /* CPU time of all jobs at the last sample */
+	uint64_t jobs_usec;  /* CPU time of all jobs at the last sample */
+	int32_t newest_nice; /* of the job that has started last */
 };
 
 /* creation.c */
@@ -118,6 +119,9 @@ void copy_request_link(struct copy *c);
 
 /* usage.c */
 /* Takes a report of the guest. */
+void copy_usage_on_start(struct copy *c, const Mosix__JobSpec *spec);
+/* Call it when work on the copy begins, so that the jobs stop giving way at once. */
+void copy_usage_on_change(const struct copy *c);
 void copy_usage_on_stats(struct copy *c, const Mosix__GuestStats *m);
 void copy_usage_free(struct copy *c);
 /* Runs once a second; adds what the running copies demand and use to @ret. */

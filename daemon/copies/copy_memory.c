@@ -6,15 +6,11 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include "common/cleanup.h"
 #include "common/log.h"
-#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/freeze_mark.h"
-#include "common/system/proc.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/copies/copies_priv.h"
-#include "daemon/sample/sample.h"
 
 #define PIDS_MAX 4096
 #define REGROW_S 300 /* for which a resumed job keeps the room that it has waited for */
@@ -44,29 +40,15 @@ uint64_t copy_read_cpu_usec(const struct copy *c)
 	return cgroup_cpu_usec(group, &usec) < 0 ? 0 : usec;
 }
 
-/* Unlike smaps, this file never waits for the process. */
-static uint64_t read_size_kib(pid_t pid)
-{
-	_cleanup_free_ char *text = NULL;
-
-	if (proc_read(pid, "status", &text) < 0)
-		return 0;
-	return number_after(text, "\nRssAnon:", 10) + number_after(text, "\nRssShmem:", 10) +
-	       number_after(text, "\nVmSwap:", 10);
-}
-
-uint32_t copy_read_size_mib(const struct copy *c)
+struct memory_use copy_read_memory(const struct copy *c)
 {
 	char group[CGROUP_PATH_MAX + 64];
 	pid_t pids[PIDS_MAX];
-	uint64_t kib = 0;
 	int count;
 
 	copy_cgroup(c, group, sizeof(group));
 	count = cgroup_pids(group, pids, PIDS_MAX);
-	for (int i = 0; i < MIN(count, PIDS_MAX); i++)
-		kib += read_size_kib(pids[i]);
-	return mib(kib << 10);
+	return memory_use_read(group, pids, MIN(count, PIDS_MAX), false);
 }
 
 bool copy_is_being_dumped(const struct copy *c)

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "job/container/memory_use.h"
+
 struct copy;
 
 /* True while a move or a restore fills the copy's memory. */
@@ -15,8 +17,8 @@ uint32_t copy_reserved_mib(const struct copy *c);
 
 /* Reads the copy's CPU time; 0 if its cgroup is gone. */
 uint64_t copy_read_cpu_usec(const struct copy *c);
-/* Reads its anonymous, shared and swapped memory. A shared page counts for each process. */
-uint32_t copy_read_size_mib(const struct copy *c);
+/* Reads its anonymous, shared and swapped memory. */
+struct memory_use copy_read_memory(const struct copy *c);
 
 /* True while the guest process needs the freezer, to move or save the job. */
 bool copy_is_being_dumped(const struct copy *c);

@@ -18,6 +18,7 @@
 #include "common/net/message.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/kernel_limits.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
@@ -29,6 +30,7 @@
 #include "daemon/copies/guest_pool.h"
 #include "daemon/copies/need.h"
 #include "daemon/copies/own_nfs.h"
+#include "daemon/copies/stray_datagrams.h"
 #include "daemon/journal.pb-c.h"
 #include "job/container/home_mounts.h"
 #include "job/container/job_spec.h"
@@ -127,7 +129,7 @@ void copy_drop(struct copy *c)
 	copy_usage_free(c);
 	copy_settings_done(&c->settings);
 	if (c->in_user_cgroup && !is_user_cgroup_needed(c->d, c->uid))
-		user_cgroup_remove_if_empty(c->d, c->uid);
+		user_cgroup_remove_if_empty(c->uid);
 	free(c);
 }
 
@@ -295,13 +297,18 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 
 	if (r == 0)
 		r = check_limits(d, e);
+	if (r == 0)
+		r = jobs_cgroup_prepare(copies_count(d) == 0, e);
 	if (r < 0)
 		return r;
+	if (r > 0)
+		stray_datagrams_watch();
 	c = copy_add(d, job, gen);
 	if (!c)
 		return err_sys(e, -ENOMEM, "Cannot start a guest");
 	copy_set_state(c, state);
 	take_description(c, spec);
+	copy_usage_on_start(c, spec);
 	copy_log_begin(c, spec);
 	c->in_user_cgroup = user_is_limited(d, c->uid);
 	r = c->in_user_cgroup ? user_cgroup_prepare(d, c->uid, e) : 0;

@@ -15,6 +15,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
@@ -81,12 +82,10 @@ static void recover_cgroup(struct mosixd *d, const char *name, uint32_t uid)
 static int recover_cgroups(struct mosixd *d, const char *below, uint32_t uid)
 {
 	_cleanup_dir_ DIR *dir = NULL;
-	char path[CGROUP_PATH_MAX + 64];
 	struct dirent *e;
 	uint32_t user;
 
-	snprintf(path, sizeof(path), "%s/jobs/%s", d->cgroup, below);
-	dir = opendir(path);
+	dir = opendir(cgroup_below(jobs_cgroup_path(), below).s);
 	if (!dir)
 		return -errno;
 	while ((e = readdir(dir))) {
@@ -127,7 +126,7 @@ int copies_new(struct mosixd *d, struct err *e)
 		r = recover_cgroups(d, "", 0);
 	if (r < 0)
 		return err_sys(e, r, "Cannot recover the copies of jobs on this node");
-	stray_datagrams_watch(d);
+	stray_datagrams_watch();
 	return guest_socket_new(d, e);
 }
 

@@ -16,6 +16,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
@@ -121,23 +122,23 @@ static int attach(const char *cgroup, bool is_v6)
 	return program < 0 ? program : call_bpf(BPF_LINK_CREATE, &a);
 }
 
-void stray_datagrams_watch(const struct mosixd *d)
+void stray_datagrams_watch(void)
 {
-	char cgroup[CGROUP_PATH_MAX + 8];
+	static int links[2] = {-1, -1};
 	union bpf_attr a;
 	int r;
 
-	snprintf(cgroup, sizeof(cgroup), "%s/jobs", d->cgroup);
 	memset(&a, 0, sizeof(a));
 	a.map_type = BPF_MAP_TYPE_HASH;
 	a.key_size = sizeof(struct stray);
 	a.value_size = 1;
 	a.max_entries = STRAYS_MAX;
+	fd_close(map);
 	r = map = call_bpf(BPF_MAP_CREATE, &a);
-	if (r >= 0)
-		r = attach(cgroup, false);
-	if (r >= 0)
-		r = attach(cgroup, true);
+	for (size_t i = 0; i < 2 && r >= 0; i++) {
+		fd_close(links[i]);
+		r = links[i] = attach(jobs_cgroup_path(), i == 1);
+	}
 	if (r < 0)
 		log_warn("Users will not be told of datagrams that miss their home's localhost, "
 			 "because this node refuses a BPF program: %s",

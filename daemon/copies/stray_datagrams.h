@@ -11,7 +11,7 @@
 struct mosixd;
 
 /* Logs a failure. The program stays attached as long as the daemon runs. */
-void stray_datagrams_watch(const struct mosixd *d);
+void stray_datagrams_watch(void); /* again when the jobs' cgroup is new */
 /* Reports those since the last call to the homes of their jobs. */
 void stray_datagrams_report(struct mosixd *d);
 

@@ -2,7 +2,8 @@
 /*
  * Collects and smooths the CPU, memory and file usage of the copies on this node (usage.h). Sums
  * their CPU demand for the node's sample. A guest samples an idle job ever more rarely, so this
- * file also wakes the guest when its job uses the CPU again.
+ * file also wakes the guest when its job uses the CPU again. It sets the weight of all jobs from
+ * the nice values of those that have run.
  */
 #include "daemon/copies/usage.h"
 
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -17,11 +19,14 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/system/cgroup.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/sample/machine.h"
 #include "policy/balance/cost.h"
 #include "policy/balance/load.h"
+#include "policy/balance/weight.h"
 
 #define NODES_MAX 8u         /* nodes for which a copy's file traffic is tracked */
 #define SILENT_MS 1500       /* a guest that is silent this long has slowed its sampling */
@@ -44,6 +49,7 @@ struct copy_usage {
 	uint64_t copyable, written; /* as last reported */
 	uint32_t open_rate;         /* as last reported */
 	uint32_t child_flag;        /* JOB_PULLED or JOB_WORKER for an automatic child at home */
+	int32_t nice;               /* of its runnable tasks, as last reported */
 	bool listens;               /* as last reported */
 	bool inquires;              /* likewise */
 	struct copy_traffic traffic;
@@ -201,6 +207,8 @@ void copy_usage_on_stats(struct copy *c, const Mosix__GuestStats *m)
 	}
 	count_local_files(c, s, m->file_bytes);
 	s->open_rate = m->open_rate;
+	if (m->has_nice)
+		s->nice = m->nice;
 	s->listens = m->listens;
 	if (m->has_needs_home)
 		s->child_flag = m->needs_home ? JOB_PULLED : JOB_WORKER;
@@ -210,6 +218,44 @@ void copy_usage_on_stats(struct copy *c, const Mosix__GuestStats *m)
 	s->written = m->written;
 	s->reported_ms = now;
 	copy_traffic_on_stats(c, m);
+}
+
+/* ------------------------------------------------------------------ giving way */
+
+static int32_t nice_of(const struct copy *c, const struct copy_usage *s)
+{
+	const bool is_guest = jobid_home(c->key.job) != c->d->config.self;
+
+	return is_guest && c->d->config.conf.owner_first ? NICE_IDLE : s->nice;
+}
+
+/* A move, a checkpoint and a kill have deadlines, and part of their work is the job's. */
+static bool is_worked_on(const struct copy *c)
+{
+	return c->move_number || c->checkpoint_req || c->overdue_ms ||
+	       c->state == MOSIX__GUEST_STATE__GUEST_RESTORING ||
+	       c->state == MOSIX__GUEST_STATE__GUEST_DUMPING ||
+	       (c->state == MOSIX__GUEST_STATE__GUEST_STARTING && c->resume_mib);
+}
+
+void copy_usage_on_change(const struct copy *c)
+{
+	if (is_worked_on(c))
+		jobs_cgroup_set_weight(WEIGHT_FULL);
+}
+
+void copy_usage_on_start(struct copy *c, const Mosix__JobSpec *spec)
+{
+	struct copy_usage *s = usage_of(c);
+
+	if (!s)
+		return;
+	/* Until the first report. A saved job may have changed its value. */
+	if (c->state == MOSIX__GUEST_STATE__GUEST_STARTING && !spec->restore_file)
+		s->nice = spec->nice;
+	c->d->copies->newest_nice = nice_of(c, s);
+	if (nice_of(c, s) <= 0)
+		jobs_cgroup_set_weight(WEIGHT_FULL);
 }
 
 /* ------------------------------------------------------------------ once a second */
@@ -253,28 +299,31 @@ static void wake_guest(struct copy *c, struct copy_usage *s, int64_t now)
 	(void)copy_send_ref(c, MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST);
 }
 
-/* Returns true if all jobs together used enough CPU since the last call for one to be busy. */
-static bool sample_total_cpu(struct mosixd *d)
+/* Returns the CPU time of all jobs together since the last call, in microseconds. */
+static uint64_t sample_total_cpu(struct mosixd *d)
 {
-	char group[CGROUP_PATH_MAX + 8], text[512];
 	uint64_t usec = 0, before = d->copies->jobs_usec;
 
-	snprintf(group, sizeof(group), "%s/jobs", d->cgroup);
-	if (kernel_file_read(group, "cpu.stat", text, sizeof(text)))
-		(void)kernel_file_value(text, "usage_usec", &usec);
+	(void)cgroup_cpu_usec(jobs_cgroup_path(), &usec);
 	d->copies->jobs_usec = usec;
-	return usec >= before + WAKE_USEC;
+	return usec - MIN(usec, before);
 }
 
 void copies_sample_usage(struct mosixd *d, struct sample_of_jobs *ret)
 {
-	bool any = sample_total_cpu(d);
-	int64_t now = clock_ms();
+	const uint64_t total_usec = sample_total_cpu(d);
+	/* Jobs that give way are busy even if they get little. */
+	const uint64_t busy_usec = jobs_cgroup_gives_way() ? WAKE_USEC / 10 : WAKE_USEC;
+	const int64_t now = clock_ms();
+	struct weight_mean mean = {0};
+	bool is_urgent = false;
 
 	copies_sample_traffic(d, now);
 	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
 		struct copy_usage *s = usage_of(c);
+		uint64_t usec;
 
+		is_urgent |= is_worked_on(c);
 		if (!s)
 			continue;
 		if (s->open_rate)
@@ -283,12 +332,21 @@ void copies_sample_usage(struct mosixd *d, struct sample_of_jobs *ret)
 		smooth_file_rates(s);
 		if (!is_running(c))
 			continue;
-		if (any && sample_cpu(c, s, now) >= WAKE_USEC)
+		usec = total_usec >= busy_usec ? sample_cpu(c, s, now) : 0;
+		if (usec >= busy_usec)
 			wake_guest(c, s, now);
+		weight_add(&mean, usec, nice_of(c, s));
 		ret->demand += s->demand_now;
 		ret->used += s->used_now;
 		ret->unreported += s->reported_ms == 0;
 	}
+	/* Short jobs begin and end between two samples. A small rest comes from the timer. */
+	if (mean.usec < total_usec / 2)
+		weight_add(&mean, total_usec - mean.usec, d->copies->newest_nice);
+	/* A job that gives way may get no time at all in one second. */
+	if (!total_usec && ret->demand && !is_urgent && jobs_cgroup_gives_way())
+		return;
+	jobs_cgroup_set_weight(is_urgent ? WEIGHT_FULL : weight_of(&mean));
 }
 
 /* ------------------------------------------------------------------ results */

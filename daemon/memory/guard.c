@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "ckpt/memory/reservation.h"
 #include "common/array.h"
@@ -20,6 +21,7 @@
 #include "common/log.h"
 #include "common/system/kernel_file.h"
 #include "daemon/balance/balancer.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
@@ -30,6 +32,7 @@
 #include "daemon/sample/sample.h"
 #include "policy/balance/load.h"
 #include "policy/memory/shortage.h"
+#include "policy/memory/swapping.h"
 
 #define TICK_MS 1000   /* between two samples of the node */
 #define FROZEN_MS 100  /* between two decisions while a copy is frozen */
@@ -41,10 +44,11 @@
 struct watched {
 	struct tenant tenant;
 	struct copy *copy;
-	uint64_t cpu_usec;
-	int64_t saving_ms;  /* the time that its checkpoints have taken in this shortage */
-	uint32_t peak_mib;  /* while it was unbounded; 0: it never was */
-	uint64_t oom_kills; /* by the kernel, before that */
+	uint64_t cpu_usec, faults;
+	bool has_awaited_turn; /* at the last decision */
+	int64_t saving_ms;     /* the time that its checkpoints have taken in this shortage */
+	uint32_t peak_mib;     /* while it was unbounded; 0: it never was */
+	uint64_t oom_kills;    /* by the kernel, before that */
 	bool has_told_of_kill;
 	UT_hash_handle hh;
 };
@@ -52,6 +56,7 @@ struct watched {
 struct memory_guard {
 	struct ev_timer timer;
 	struct shortage policy;
+	struct swapping swapping;
 	struct watched *watched;
 	struct tenant **tenants;
 	size_t tenants_max;
@@ -90,6 +95,18 @@ static int64_t policy_clock_ms(void)
 	return clock_ms() * TEST_NUMBER("memory/time-factor", 1);
 }
 
+/* Returns true if the copy has read from the swap since the last call. */
+static bool measure_memory(struct watched *w)
+{
+	const struct memory_use m = copy_read_memory(w->copy);
+	const uint64_t before = w->faults;
+
+	w->tenant.size_mib = mib(m.bytes);
+	w->tenant.swapped_mib = mib(m.swapped_bytes);
+	w->faults = m.faults;
+	return before && m.faults > before;
+}
+
 /* Returns NULL if out of memory. */
 static struct watched *watch(struct copy *c)
 {
@@ -103,7 +120,7 @@ static struct watched *watch(struct copy *c)
 	w->copy = c;
 	w->cpu_usec = copy_read_cpu_usec(c);
 	w->tenant.state = c->awaits_memory ? TENANT_FROZEN : TENANT_RUNS;
-	w->tenant.size_mib = copy_read_size_mib(c);
+	measure_memory(w);
 	w->tenant.base_mib = c->rss ? mib(c->rss) : w->tenant.size_mib;
 	w->tenant.busy_ms = w->tenant.frozen_ms = policy_clock_ms();
 	HASH_ADD_PTR(c->d->memory_guard->watched, copy, w);
@@ -136,15 +153,15 @@ static uint32_t largest_elsewhere_mib(const struct copy *c)
 	return most;
 }
 
-static void measure(struct watched *w, int64_t elapsed_ms)
+static void measure(struct watched *w, int64_t elapsed_ms, bool has_swap)
 {
 	const struct copy *c = w->copy;
 	const uint64_t usec = copy_read_cpu_usec(c);
 	struct tenant *t = &w->tenant;
 
-	if (usec != w->cpu_usec)
-		t->size_mib = copy_read_size_mib(c);
 	t->is_busy = usec > w->cpu_usec + (uint64_t)elapsed_ms * 1000 / BUSY_SHARE;
+	if (usec != w->cpu_usec || has_swap)
+		t->is_busy |= measure_memory(w);
 	w->cpu_usec = usec;
 	if (t->state == TENANT_UNBOUNDED)
 		w->peak_mib = MAX(w->peak_mib, t->size_mib);
@@ -176,19 +193,19 @@ static uint32_t coming_mib(struct mosixd *d)
 	return (uint32_t)MIN(restores + (pending ? pending : moves), UINT32_MAX);
 }
 
-static uint64_t read_oom_kills(void)
+static uint64_t read_vmstat(const char *key)
 {
 	char text[16384];
 
 	if (!kernel_file_read("/proc", "vmstat", text, sizeof(text)))
 		return 0;
-	return kernel_file_number(text, "oom_kill");
+	return kernel_file_number(text, key);
 }
 
 /* The kernel counts its kills only for the whole node. */
 static bool may_have_lost_process(const struct watched *w)
 {
-	return w->peak_mib && read_oom_kills() != w->oom_kills;
+	return w->peak_mib && read_vmstat("oom_kill") != w->oom_kills;
 }
 
 static void describe_lost_process(const struct watched *w, struct err *e)
@@ -237,13 +254,31 @@ static void thaw(struct watched *w, const struct shortage_view *v)
 		log_warn("Job %s may take the last memory: no job can move or be parked for it",
 			 jobid_str(c->key.job).s);
 		c->d->counters.memory_unbounded++;
-		w->oom_kills = read_oom_kills();
+		w->oom_kills = read_vmstat("oom_kill");
 		w->peak_mib = w->tenant.size_mib;
 	} else {
 		log_info("Job %s no longer waits for memory: %u MiB are free",
 			 jobid_str(c->key.job).s, v->free_mib);
 	}
 	copy_set_awaits_memory(c, false);
+}
+
+static void change_turn(struct watched *w)
+{
+	struct copy *c = w->copy;
+	const struct tenant *t = &w->tenant;
+
+	w->has_awaited_turn = t->awaits_turn;
+	if (t->awaits_turn) {
+		c->d->counters.memory_freezes++;
+		log_info(
+			"Job %s is frozen at %u MiB: the node is thrashing, so its jobs take turns "
+			"in memory",
+			jobid_str(c->key.job).s, t->size_mib);
+	} else {
+		log_info("Job %s has its turn in memory", jobid_str(c->key.job).s);
+	}
+	copy_set_awaits_memory(c, t->awaits_turn || t->state == TENANT_FROZEN);
 }
 
 /* Freezes first, because a thaw takes milliseconds. */
@@ -253,7 +288,9 @@ static void act(struct memory_guard *g, const struct shortage_view *v)
 		if (w->tenant.action == TENANT_FREEZE)
 			freeze(w, v);
 	for (struct watched *w = g->watched; w; w = w->hh.next) {
-		if (w->tenant.action == TENANT_THAW)
+		if (w->tenant.awaits_turn != w->has_awaited_turn)
+			change_turn(w);
+		if (w->tenant.action == TENANT_THAW && !w->tenant.awaits_turn)
 			thaw(w, v);
 		else if (w->tenant.action == TENANT_PARK)
 			(void)park_request_for_memory(w->copy, w->tenant.resume_mib);
@@ -265,9 +302,20 @@ static bool has_processes(const struct copy *c)
 	return c->state == MOSIX__GUEST_STATE__GUEST_RUNNING || copy_is_being_dumped(c);
 }
 
-static void decide(struct mosixd *d, struct shortage_view *v)
+static struct swap_view view_swap(const struct mosixd *d, const struct sample_headroom *h)
+{
+	return (struct swap_view){
+		.ram_mib = h->free_mib,
+		.used_percent = h->swap_percent,
+		.swapped_in_kib =
+			h->has_swap ? read_vmstat("pswpin") * (uint64_t)getpagesize() >> 10 : 0,
+		.stalled = sample_details(d)->pressure.memory};
+}
+
+static void decide(struct mosixd *d, struct shortage_view *v, const struct sample_headroom *h)
 {
 	const int64_t now = clock_ms(), cpu_nsec = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
+	const struct swap_view swap = view_swap(d, h);
 	struct memory_guard *g = d->memory_guard;
 
 	if (ARRAY_RESERVE(g->tenants, g->tenants_max, copies_count(d)) < 0)
@@ -279,7 +327,7 @@ static void decide(struct mosixd *d, struct shortage_view *v)
 			memory_guard_forget(c);
 			continue;
 		}
-		measure(w, now - g->decided_ms);
+		measure(w, now - g->decided_ms, h->has_swap);
 		tell_of_lost_process(w);
 		g->tenants[v->count++] = &w->tenant;
 	}
@@ -290,7 +338,9 @@ static void decide(struct mosixd *d, struct shortage_view *v)
 	v->tenants = g->tenants;
 	v->now_ms = policy_clock_ms();
 	v->reserve_mib = load_reserve_mib(v->total_mib, d->config.conf.memory_reserve);
+	swapping_decide(&g->swapping, v, &swap);
 	shortage_decide(&g->policy, v);
+	jobs_cgroup_fence(h->has_swap ? swapping_fence_mib(&g->swapping, v, &swap) << 20 : 0);
 	act(g, v);
 }
 
@@ -304,6 +354,8 @@ static void stand_down(struct mosixd *d)
 		memory_guard_forget(c);
 	}
 	d->memory_guard->policy = (struct shortage){0};
+	d->memory_guard->swapping = (struct swapping){0};
+	jobs_cgroup_fence(0);
 }
 
 /* ------------------------------------------------------------------ looking */
@@ -325,10 +377,20 @@ static bool is_decision_due(const struct memory_guard *g, uint32_t free_mib, int
 		now >= g->decided_ms + (g->has_frozen ? FROZEN_MS : TICK_MS));
 }
 
+static struct sample_headroom read_headroom(const struct mosixd *d)
+{
+	const struct sample_headroom h = sample_read_headroom(d);
+
+	/* Jobs under that limit get no swap. */
+	if (d->config.conf.user_memory)
+		return (struct sample_headroom){.total_mib = h.total_mib, .free_mib = h.free_mib};
+	return h;
+}
+
 /* Returns the time until the next look. */
 static uint32_t look(struct mosixd *d)
 {
-	const struct sample_headroom h = sample_read_headroom(d);
+	const struct sample_headroom h = read_headroom(d);
 	struct shortage_view v = {.total_mib = h.total_mib,
 				  .free_mib = h.free_mib + h.swap_mib,
 				  .coming_mib = coming_mib(d)};
@@ -336,13 +398,13 @@ static uint32_t look(struct mosixd *d)
 	struct memory_guard *g = d->memory_guard;
 	const int64_t now = clock_ms();
 
-	if (g->has_frozen || shortage_is_near(v.total_mib, free_mib))
+	if (g->has_frozen || shortage_is_near(v.total_mib, MIN(free_mib, h.free_mib)))
 		g->near_ms = now;
 	g->most_free_mib = MAX(g->most_free_mib, free_mib);
 	if (now > g->near_ms + KEEP_MS) {
 		stand_down(d);
 	} else if (is_decision_due(g, free_mib, now)) {
-		decide(d, &v);
+		decide(d, &v, &h);
 		g->most_free_mib = free_mib;
 	}
 	return shortage_pause_ms(v.total_mib, free_mib, d->own_info->cpus);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Watches the node's free memory while it has copies, and freezes, thaws and parks them as
- * policy/memory/shortage.h decides.
+ * policy/memory/shortage.h and swapping.h decide.
  */
 #ifndef MOSIX_DAEMON_MEMORY_GUARD_H
 #define MOSIX_DAEMON_MEMORY_GUARD_H

@@ -22,6 +22,7 @@
 #include "common/net/message.h"
 #include "common/system/wait_status.h"
 #include "daemon/base/connection.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
@@ -219,11 +220,21 @@ static void note_unaware_helper(struct mosixd *d)
 	}
 }
 
+static bool are_upgrades_done(const struct mosixd *d)
+{
+	for (size_t i = 0; i < SLOTS; i++)
+		if (!mfs_upgrade_is_done(d->mfs->slots[i].upgrade))
+			return false;
+	return true;
+}
+
 static void slot_on_hello(struct mfs_slot *s, const Mosix__MfsHello *m)
 {
 	s->detector.reports_count = m->counts;
 	mfs_upgrade_on_hello(s->upgrade, m);
 	note_unaware_helper(s->d);
+	if (are_upgrades_done(s->d))
+		jobs_cgroup_note_new_helpers();
 }
 
 static int slot_on_frame(struct conn *c, struct chan_frame *f)

@@ -107,6 +107,12 @@ bool mfs_upgrade_is_built_in(const struct mfs_upgrade *u)
 	return u->upgrades_itself;
 }
 
+bool mfs_upgrade_is_done(struct mfs_upgrade *u)
+{
+	return u->of.process->pidfd >= 0 && u->of.process->pid == u->greeted &&
+	       !is_needed(&u->replacement);
+}
+
 void mfs_upgrade_on_hello(struct mfs_upgrade *u, const Mosix__MfsHello *m)
 {
 	u->greeted = u->of.process->pid;

@@ -28,6 +28,8 @@ struct mfs_upgrade *mfs_upgrade_new(struct mosixd *d, const struct mfs_supervise
 void mfs_upgrade_free(struct mfs_upgrade *u);
 /* True if the last process that has greeted is of a version that upgrades itself. */
 bool mfs_upgrade_is_built_in(const struct mfs_upgrade *u);
+/* True if the process has greeted, and runs the installed program. */
+bool mfs_upgrade_is_done(struct mfs_upgrade *u);
 void mfs_upgrade_on_hello(struct mfs_upgrade *u, const Mosix__MfsHello *m);
 
 #endif

@@ -18,6 +18,7 @@
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/cpu_demand.h"
+#include "policy/memory/swapping.h"
 
 /* Inode number of the initial pid namespace, a kernel constant. */
 #define FIRST_PID_NS 0xEFFFFFFCu
@@ -148,20 +149,44 @@ static bool read_meminfo(const struct sample_node *n, char text[MEMINFO_MAX])
 	return kernel_file_read(dir, "meminfo", text, MEMINFO_MAX);
 }
 
+/* zram keeps its pages in memory, so its free space is not there. */
+static uint64_t read_usable_swap(const struct sample_node *n, uint64_t total, uint64_t free)
+{
+	char dir[LIMITS_PATH_MAX], text[MEMINFO_MAX];
+	uint64_t size, used;
+
+	snprintf(dir, sizeof(dir), "%s/proc", n->config.root);
+	if (!kernel_file_read(dir, "swaps", text, sizeof(text)))
+		*text = '\0';
+	for (const char *p = text; (p = strstr(p, "\n/dev/zram")); p++) {
+		if (sscanf(p, "%*s %*s %" SCNu64 " %" SCNu64, &size, &used) != 2)
+			continue;
+		total -= MIN(total, size << 10);
+		free -= MIN(free, (size - MIN(size, used)) << 10);
+	}
+	return (uint64_t)swapping_usable_mib(mib(total), mib(free)) << 20;
+}
+
 void sample_node_headroom(const struct sample_node *n, struct sample_headroom *ret)
 {
-	uint64_t total, free, swap_total, swap;
+	uint64_t total, free, swap_total, swap_free, usable;
 	char text[MEMINFO_MAX];
 
 	if (!read_meminfo(n, text))
 		return;
 	total = meminfo(text, "MemTotal:");
 	free = meminfo(text, "MemAvailable:");
-	swap_total = swap = meminfo(text, "SwapFree:");
 	cgroup_limits_headroom(&n->limits, &total, &free);
-	if (swap)
-		cgroup_limits_swap(&n->limits, &swap_total, &swap);
-	*ret = (struct sample_headroom){mib(total), mib(free), mib(swap)};
+	*ret = (struct sample_headroom){.total_mib = mib(total), .free_mib = mib(free)};
+	swap_total = meminfo(text, "SwapTotal:");
+	swap_free = MIN(meminfo(text, "SwapFree:"), swap_total);
+	if (!swap_total)
+		return;
+	usable = read_usable_swap(n, swap_total, swap_free);
+	cgroup_limits_swap(&n->limits, &swap_total, &swap_free);
+	ret->swap_mib = mib(MIN(usable, swap_free));
+	ret->has_swap = swap_total > 0;
+	ret->swap_percent = swap_total ? (uint32_t)(100 - swap_free * 100 / swap_total) : 0;
 }
 
 void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
@@ -315,6 +340,9 @@ static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sampl
 	uint32_t of_jobs = 0, of_mosix = 0, waiting = 0, in_jobs;
 	int64_t ns = now_ns - n->sampled_ns;
 
+	if (n->config.own_cgroup &&
+	    strncmp(n->config.jobs_cgroup, n->config.own_cgroup, strlen(n->config.own_cgroup)) != 0)
+		own += by_jobs;
 	(void)(n->config.jobs_cgroup &&
 	       read_stall_usec(n->config.jobs_cgroup, "cpu.pressure", &wait));
 	if (n->sampled_ns) {

@@ -20,7 +20,7 @@ struct sample_node_config {
 	bool whole_machine;      /* not in a container */
 	uint32_t cpus;           /* CPUs in the affinity mask, in 1/1000 */
 	const char *jobs_cgroup; /* cgroup of all jobs; not owned */
-	const char *own_cgroup;  /* its parent, which also holds mosixd and the guests; not owned */
+	const char *own_cgroup;  /* holds mosixd and the guests, and perhaps that; not owned */
 	/* Returns true if @pid belongs to a job; the demand of jobs is counted separately. */
 	bool (*is_job_process)(void *arg, pid_t pid);
 	void *arg;

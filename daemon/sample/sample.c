@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/second_tick.h"
 #include "daemon/cluster/compatibility.h"
@@ -25,13 +26,9 @@
 
 static bool is_of_job(void *arg, pid_t pid)
 {
-	const struct mosixd *d = arg;
 	char name[CGROUP_PATH_MAX];
-	size_t len = strlen(d->cgroup_name);
 
-	return cgroup_name_of(pid, name, sizeof(name)) == 0 &&
-	       strncmp(name, d->cgroup_name, len) == 0 &&
-	       strncmp(name + len, "/jobs/", strlen("/jobs/")) == 0;
+	return cgroup_name_of(pid, name, sizeof(name)) == 0 && jobs_cgroup_rest(name);
 }
 
 static void store_reading(struct sample *s, const struct sample_reading *r)
@@ -104,16 +101,14 @@ static int open_node(struct mosixd *d)
 		.root = "",
 		.whole_machine = sample_node_is_whole(),
 		.cpus = sample_node_affinity(),
-		.jobs_cgroup = s->jobs_cgroup,
+		.jobs_cgroup = jobs_cgroup_path(),
 		.own_cgroup = d->cgroup,
 		.is_job_process = is_of_job,
-		.arg = d,
 	};
 	const struct sample_of_jobs none = {0};
 	struct sample_reading r;
 	int ret;
 
-	snprintf(s->jobs_cgroup, sizeof(s->jobs_cgroup), "%s/jobs", d->cgroup);
 	ret = sample_node_open(&s->node, &c);
 	if (ret < 0)
 		return ret;
@@ -196,7 +191,8 @@ const struct sample_details *sample_details(const struct mosixd *d)
 
 struct sample_headroom sample_least_headroom(const struct mosixd *d)
 {
-	return (struct sample_headroom){d->sample->facts.mem_total, d->sample->facts.mem_free, 0};
+	return (struct sample_headroom){.total_mib = d->sample->facts.mem_total,
+					.free_mib = d->sample->facts.mem_free};
 }
 
 struct sample_headroom sample_read_headroom(const struct mosixd *d)

@@ -32,7 +32,7 @@ struct sample_details {
 	struct sample_pressure pressure;
 	uint32_t busy;        /* CPUs that were used, in 1/1000 */
 	uint32_t runnable;    /* in the last second, unsmoothed, in 1/1000 */
-	uint32_t owner_tasks; /* the part of @runnable outside the cgroup of mosixd and its jobs */
+	uint32_t owner_tasks; /* the part of @runnable outside the cgroups of mosixd and its jobs */
 	uint32_t swap_total, swap_free; /* MiB */
 	bool limited;                   /* a container or a limit restricts the node */
 };
@@ -55,7 +55,9 @@ const struct sample_details *sample_details(const struct mosixd *d);
 struct sample_headroom {
 	uint32_t total_mib;
 	uint32_t free_mib; /* with all caches that the kernel can drop */
-	uint32_t swap_mib; /* free */
+	uint32_t swap_mib; /* that jobs may count on */
+	bool has_swap;
+	uint32_t swap_percent; /* that is used */
 };
 
 struct sample_headroom sample_read_headroom(const struct mosixd *d);

@@ -24,7 +24,6 @@ struct sample {
 	struct ev_timer poll_timer;
 	int64_t sampled_ns;
 	struct sample_node node;
-	char jobs_cgroup[CGROUP_PATH_MAX + 8]; /* cgroup of all jobs */
 	struct load_views views;
 	struct node_facts facts;
 	struct sample_details details;

@@ -7,12 +7,16 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sched.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/types.h>
 #include <unistd.h>
 
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -21,21 +25,15 @@
 #include "common/system/cpu_demand.h"
 #include "common/system/kernel_file.h"
 #include "common/system/proc.h"
+#include "job/container/memory_use.h"
+#include "policy/balance/weight.h"
 
 #define PIDS_MAX 4096
-#define RESUME_PIDS_MAX 64   /* most processes that usage_wait_resumed() waits for */
-#define RESUME_POLLS_MAX 100 /* most polls, 0.2 ms apart */
-#define RESUME_CPU_NS 20000  /* CPU time after which a process is assumed to have resumed */
-
-static uint64_t resident_bytes(pid_t pid)
-{
-	_cleanup_free_ char *text = NULL;
-	unsigned long total, pages;
-
-	if (proc_read(pid, "statm", &text) < 0 || sscanf(text, "%lu %lu", &total, &pages) != 2)
-		return 0;
-	return (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
-}
+#define RESUME_PIDS_MAX 64         /* most processes that usage_wait_resumed() waits for */
+#define RESUME_POLLS_MAX 100       /* most polls, 0.2 ms apart */
+#define RESUME_CPU_NS 20000        /* CPU time after which a process is assumed to have resumed */
+#define REPEATED_LEAST (32u << 20) /* a smaller error is not worth a walk of page tables */
+#define REPEATED_SHARE 100         /* those walks take at most this fraction of a CPU */
 
 /*
  * Returns the bytes of disk I/O of a process and of the children that it has waited for. Pipes do
@@ -107,6 +105,61 @@ static uint32_t cpu_permille(uint64_t from, uint64_t to, int64_t ns)
 	return n > UINT32_MAX ? UINT32_MAX : (uint32_t)n;
 }
 
+static uint64_t sample_memory(struct usage *u, const pid_t *pids, int count)
+{
+	const struct memory_use m = memory_use_read(u->cgroup, pids, count, true);
+	const uint64_t others = m.bytes - m.least_bytes;
+
+	if (!m.is_sum || others < REPEATED_LEAST)
+		return m.bytes;
+	if (clock_nsec() >= u->repeated_due_ns) {
+		const int64_t begun = clock_read_nsec(CLOCK_THREAD_CPUTIME_ID);
+
+		u->repeated_bytes = memory_use_read_repeated(pids, count);
+		u->repeated_processes = count;
+		u->repeated_due_ns =
+			clock_nsec() +
+			REPEATED_SHARE * (clock_read_nsec(CLOCK_THREAD_CPUTIME_ID) - begun);
+	}
+	return m.bytes -
+	       MIN(others, u->repeated_bytes * (uint64_t)MIN(count, u->repeated_processes) /
+				   (uint64_t)u->repeated_processes);
+}
+
+static int read_nice(pid_t tid)
+{
+	if ((sched_getscheduler(tid) & ~SCHED_RESET_ON_FORK) == SCHED_IDLE)
+		return NICE_IDLE;
+	return getpriority(PRIO_PROCESS, (id_t)tid);
+}
+
+static int note_nice(void *numbers, pid_t pid, pid_t tid)
+{
+	struct usage_numbers *n = numbers;
+	const int nice = read_nice(tid);
+	struct proc_stat st;
+
+	if ((!n->has_nice || nice < n->nice) && proc_thread_stat(tid, &st) == 0 &&
+	    st.state == 'R') {
+		n->has_nice = true;
+		n->nice = nice;
+	}
+	return n->has_nice && n->nice <= 0;
+}
+
+/* Looks at single threads only if the main thread of some process is niced. */
+static void sample_nice(struct usage_numbers *n, const pid_t *pids, int count)
+{
+	bool is_any_niced = false;
+
+	for (int i = 0; i < count && !is_any_niced; i++)
+		is_any_niced = read_nice(pids[i]) > 0;
+	n->has_nice = !is_any_niced;
+	for (int i = 0; i < count && is_any_niced; i++)
+		if (tasks_each_thread_of(pids[i], note_nice, n) > 0)
+			break;
+}
+
 int usage_sample(struct usage *u, struct usage_numbers *ret)
 {
 	struct usage_numbers n = {0};
@@ -123,9 +176,9 @@ int usage_sample(struct usage *u, struct usage_numbers *ret)
 	if (count < 0)
 		return count;
 	n.processes = (uint32_t)count;
+	n.rss = sample_memory(u, pids, MIN(count, PIDS_MAX));
 	cpu_demand_begin(u->demand, now);
 	for (int i = 0; i < count && i < PIDS_MAX; i++) {
-		n.rss += resident_bytes(pids[i]);
 		io += disk_io_bytes(pids[i]);
 		cpu_demand_add_process(u->demand, pids[i]);
 	}
@@ -135,6 +188,7 @@ int usage_sample(struct usage *u, struct usage_numbers *ret)
 	}
 	n.demand = cpu_demand_end(u->demand, n.used,
 				  cpu_permille(u->pressure_usec, waited, now - u->sampled_ns));
+	sample_nice(&n, pids, MIN(count, PIDS_MAX));
 	count_io(u, io);
 	n.file_bytes = u->file_bytes;
 	u->sampled_ns = now;

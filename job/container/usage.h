@@ -7,6 +7,7 @@
 #ifndef MOSIX_JOB_CONTAINER_USAGE_H
 #define MOSIX_JOB_CONTAINER_USAGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/system/task_times.h"
@@ -23,16 +24,22 @@ struct usage {
 	uint64_t cpu_usec, system_usec, pressure_usec; /* totals at the last sample */
 	uint64_t last_io_sum; /* disk I/O of the processes that existed at the last sample */
 	uint64_t file_bytes;  /* disk I/O since usage_open() */
+	/* Without a memory cgroup: what the sum over so many processes counted twice. */
+	uint64_t repeated_bytes;
+	int repeated_processes;
+	int64_t repeated_due_ns;
 };
 
 struct usage_numbers {
 	uint64_t cpu_usec; /* since the cgroup was created */
-	uint64_t rss;      /* bytes, summed over processes: shared pages count for each */
+	uint64_t rss;      /* bytes, with swapped pages; see memory_use.h */
 	uint32_t processes;
 	uint32_t demand;     /* runnable tasks since the last sample, in 1/1000 */
 	uint32_t used;       /* CPUs that they got, in 1/1000 */
 	uint32_t in_kernel;  /* the part of @used spent in system calls */
 	uint64_t file_bytes; /* disk I/O since usage_open() */
+	bool has_nice;       /* false if no task was runnable just then */
+	int nice;            /* the lowest among those; see GuestStats */
 };
 
 /* Starts sampling @cgroup, which must outlive @u. Returns 0 or a negative errno. */

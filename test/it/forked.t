@@ -45,11 +45,14 @@ pss_mib() { # NODE
 # shellcheck disable=SC2016
 mappings() { lab sh "$1" sh -c 'for p in $(pgrep -x forked); do grep ^100 /proc/$p/maps; done | sort'; }
 
+has_size() { assert_between $(($(job_field "$1" rss_bytes) >> 20)) "$2" "$3" "MiB in ps"; }
+
 # Ten processes have 32 MiB each, and 45 MiB together.
 stays_shared() {
 	local before node
 	start tree "32 0"
 	before=$(mappings n1)
+	wait_for 60 has_size tree 40 70
 	for node in n2 n1; do
 		wait_for 20 lab sh n1 sh -c "mosixctl migrate $(job_id tree) $node >/tmp/moved"
 		assert_match "$(lab sh n1 cat /tmp/moved)" ' [45][0-9](\.[0-9])? MiB'
@@ -176,7 +179,7 @@ print(1); e.wait()'"
 }
 
 try_or_end "the program is built" build
-try "shared pages travel once, and stay shared over two moves" stays_shared
+try "shared pages count and travel once, and stay shared over two moves" stays_shared
 try "a checkpoint holds them once" is_saved_once
 try "a child starts or ends just before the freeze" forks_meanwhile before-freeze
 try "mappings change just before the freeze" alters_meanwhile

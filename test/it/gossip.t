@@ -206,8 +206,8 @@ print(*[n["node"] for n in json.load(sys.stdin)["nodes"] if n["name"] == sys.arg
 }
 at() { [ "$(job_field "$1" node)" = "$(number_of "$2")" ]; }
 # guests_frozen NODE: succeeds if a copy on NODE is frozen
-guests_frozen() { lab sh "$1" sh -c 'grep -qx 1 /sys/fs/cgroup/system.slice/mosixd.service/jobs/*/cgroup.freeze'; }
-no_guests() { lab sh "$1" sh -c '! ls -d /sys/fs/cgroup/system.slice/mosixd.service/jobs/*.*/'; }
+guests_frozen() { lab sh "$1" sh -c 'grep -qx 1 /sys/fs/cgroup/mosix-jobs.service/jobs/*/cgroup.freeze'; }
+no_guests() { lab sh "$1" sh -c '! ls -d /sys/fs/cgroup/mosix-jobs.service/jobs/*.*/'; }
 
 killed() {
 	shorten dead-nodes/margin-ms 0

@@ -508,7 +508,7 @@ cannot_limit() {
 	in_job root n2 true
 	# This cgroup stands for a user's running jobs.
 	# shellcheck disable=SC2016
-	lab sh n2 sh -c 'mkdir "/sys/fs/cgroup$(systemctl show -P ControlGroup mosixd)/jobs/user-1001"'
+	lab sh n2 sh -c 'mkdir "/sys/fs/cgroup$(systemctl show -P ControlGroup mosix-jobs)/jobs/user-1001"'
 	says_no "Running jobs keep a former limit.*$why" lab sh n2 mosixd --reload
 	says_no "$why" as_alice mosix-run -n n2 true
 	lab sh n2 rm -rf /run/mosix-fail

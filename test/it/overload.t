@@ -15,7 +15,7 @@ lab_need 4 --mem 1G
 needs_fail_points
 try_or_end "the programs are installed" spin_install
 
-groups=/sys/fs/cgroup/system.slice/mosixd.service/jobs
+groups=/sys/fs/cgroup/mosix-jobs.service/jobs
 as_user() { lab sh -u "$job_user" n1 "$@"; }
 file_of() { lab sh -x n1 cat "$job_base/work/$1"; }
 resize() { as_user sh -c 'echo "$1" >"work/$0.new"; mv "work/$0.new" "work/$0.size"' "$@"; }

@@ -19,7 +19,8 @@ at_once() { # FUNCTION NODE...
 }
 
 # Script for a node: stops everything that belongs to MOSIX.
-stop_all='systemctl -q disable --now mosixd; systemctl kill -s KILL mosixd 2>/dev/null
+stop_all='systemctl -q disable --now mosixd; systemctl kill -s KILL mosixd mosix-jobs 2>/dev/null
+	systemctl stop mosix-jobs
 	umount -q -l /mfs /run/mosix/mfs; rm -rf --one-file-system /run/mosix;'
 
 fresh() {

@@ -348,7 +348,8 @@ try "a node asks criu again if it did not answer when the daemon started" criu_f
 oomd() {
 	assert_eq "$(lab sh n1 systemctl show -P ManagedOOMPreference mosixd)" omit
 	lab sh n1 python3 -c 'import os
-os.chdir("/sys/fs/cgroup/system.slice/mosixd.service")
-assert [g for g in ("main", "guests", "jobs") if "user.oomd_omit" in os.listxattr(g)] == ["main", "guests"]'
+os.chdir("/sys/fs/cgroup")
+groups = ["system.slice/mosixd.service/main", "system.slice/mosixd.service/guests", "mosix-jobs.service/main"]
+assert [g for g in groups + ["mosix-jobs.service/jobs"] if "user.oomd_omit" in os.listxattr(g)] == groups'
 }
 try "systemd-oomd is told to spare the daemon and its helpers, but not jobs" oomd

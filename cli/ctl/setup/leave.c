@@ -183,7 +183,9 @@ static void signal_leaving(struct setup *s)
 static int stop_service(struct setup *s)
 {
 	static const char *const disable[] = {"systemctl", "disable", "--now", "mosixd", NULL};
-	static const char *const end[] = {"systemctl", "kill", "-s", "KILL", "mosixd", NULL};
+	static const char *const end[] = {"systemctl", "kill",       "-s", "KILL",
+					  "mosixd",    "mosix-jobs", NULL};
+	static const char *const stop[] = {"systemctl", "stop", "mosix-jobs", NULL};
 	char gateway[PATH_MAX];
 
 	if (!run_succeeds(disable))
@@ -191,6 +193,7 @@ static int stop_service(struct setup *s)
 			"'systemctl disable --now mosixd' failed; 'systemctl restart mosixd' "
 			"takes this machine back into the cluster");
 	(void)run_succeeds(end);
+	(void)run_succeeds(stop);
 	snprintf(gateway, sizeof(gateway), "%s/mosix-gateway", libexec_dir());
 	(void)run_succeeds((const char *const[]){gateway, "--remove", NULL});
 	(void)umount2(CONF_MFS_SEALED, MNT_DETACH);

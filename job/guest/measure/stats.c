@@ -207,6 +207,8 @@ static void send_stats(struct stats *s, const struct usage_numbers *n, struct ip
 	m.stopped = s->copy->stopped;
 	m.demand = n->demand;
 	m.used = n->used;
+	m.has_nice = n->has_nice;
+	m.nice = n->nice;
 	m.file_bytes = n->file_bytes;
 	m.has_net_bytes = m.has_net_rate = true;
 	m.net_bytes = s->net_bytes;

@@ -29,28 +29,24 @@ struct caller {
 };
 
 static struct {
-	char jobs[512];       /* prefix of the names of jobs' cgroups; "": there are no jobs */
-	char path[512];       /* the same as a path in the cgroup file system */
+	struct job_groups groups;
 	pthread_mutex_t lock; /* protects the table */
 	struct caller *callers;
 } known = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 void callers_init(void)
 {
-	if (cgroup_name_of(getpid(), known.jobs, sizeof(known.jobs)) < 0 ||
-	    cgroup_self(known.path, sizeof(known.path)) < 0 ||
-	    job_groups_from_own(known.jobs, sizeof(known.jobs)) < 0 ||
-	    job_groups_from_own(known.path, sizeof(known.path)) < 0)
-		known.jobs[0] = '\0';
+	job_groups_find(&known.groups);
 }
 
 static void find_job(struct caller *c)
 {
-	size_t len = strlen(known.jobs);
+	const char *rest = NULL;
 	char name[512];
 
-	if (cgroup_name_of(c->pid, name, sizeof(name)) < 0 || strncmp(name, known.jobs, len) != 0 ||
-	    !jobid_from_group(name + len, &c->job, &c->gen))
+	if (cgroup_name_of(c->pid, name, sizeof(name)) == 0)
+		rest = job_groups_rest(&known.groups, name, NULL);
+	if (!rest || !jobid_from_group(rest, &c->job, &c->gen))
 		c->job = 0;
 }
 
@@ -96,7 +92,7 @@ uint64_t caller_copy(pid_t pid, uint32_t *ret_generation)
 {
 	const struct caller *c;
 
-	if (!known.jobs[0] || pid <= 0)
+	if (!known.groups.count || pid <= 0)
 		return 0;
 	LOCK_SCOPE(&known.lock);
 	c = caller_of(pid);
@@ -115,22 +111,23 @@ uint64_t caller_job(pid_t pid)
 
 bool caller_job_is_new(pid_t pid, int seconds)
 {
-	const size_t len = strlen(known.jobs);
-	char name[512], path[sizeof(known.path) + sizeof(name)];
+	struct cgroup_path jobs;
+	const char *rest = NULL;
+	char name[512];
 	struct stat st;
 
-	if (!len || cgroup_name_of(pid, name, sizeof(name)) < 0 ||
-	    strncmp(name, known.jobs, len) != 0)
+	if (cgroup_name_of(pid, name, sizeof(name)) == 0)
+		rest = job_groups_rest(&known.groups, name, &jobs);
+	if (!rest)
 		return false;
-	snprintf(path, sizeof(path), "%s%.*s", known.path, (int)strcspn(name + len, "/"),
-		 name + len);
-	return stat(path, &st) == 0 && llabs(time(NULL) - st.st_mtime) < seconds;
+	name[(size_t)(rest - name) + strcspn(rest, "/")] = '\0';
+	return stat(cgroup_below(jobs.s, rest).s, &st) == 0 &&
+	       llabs(time(NULL) - st.st_mtime) < seconds;
 }
 
 void callers_each_job(bool (*take)(const char *cgroup, uint64_t job, void *unused))
 {
-	if (known.jobs[0])
-		(void)job_groups_each(known.path, take, NULL);
+	(void)job_groups_each(&known.groups, take, NULL);
 }
 
 static bool is_home_of(const char *path, uint64_t job, void *node)
@@ -142,11 +139,11 @@ bool caller_is_at_home(pid_t pid, uint32_t node)
 {
 	struct caller *c;
 
-	if (!known.jobs[0])
+	if (!known.groups.count)
 		return false;
 	/* The kernel itself is writing pages back, perhaps those of a job. */
 	if (pid <= 0)
-		return job_groups_each(known.path, is_home_of, &node);
+		return job_groups_each(&known.groups, is_home_of, &node);
 	LOCK_SCOPE(&known.lock);
 	c = caller_of(pid);
 	return c && c->job && jobid_home(c->job) == node;

@@ -192,21 +192,15 @@ static bool scan_job(const char *path, uint64_t job, void *arg)
 	return false;
 }
 
-/* Finds the parent cgroup of all jobs' cgroups. Returns false if it does not exist. */
-static bool find_jobs(char path[PATH_MAX])
-{
-	return cgroup_self(path, PATH_MAX) >= 0 && job_groups_from_own(path, PATH_MAX) >= 0 &&
-	       access(path, F_OK) == 0;
-}
-
 static void scan_all(void)
 {
 	_cleanup_dir_ DIR *d = NULL;
 	const struct dirent *e;
-	char jobs[PATH_MAX];
+	struct job_groups jobs;
 
-	if (find_jobs(jobs)) {
-		job_groups_each(jobs, scan_job, NULL);
+	job_groups_find(&jobs);
+	if (job_groups_exist(&jobs)) {
+		job_groups_each(&jobs, scan_job, NULL);
 		return;
 	}
 	if (fd_opendir(AT_FDCWD, "/proc", &d) < 0)

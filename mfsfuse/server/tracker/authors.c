@@ -31,7 +31,8 @@ struct thread {
 	UT_hash_handle hh;
 };
 
-static char own_cgroup[512], jobs_cgroup[512];
+static char own_cgroup[512];
+static struct job_groups job_groups;
 static struct thread *known;
 static struct thread *members; /* count only once they are gone */
 static struct group {
@@ -41,11 +42,8 @@ static struct group {
 
 void authors_init(void)
 {
-	if (cgroup_name_of(getpid(), own_cgroup, sizeof(own_cgroup)) < 0)
-		return;
-	memcpy(jobs_cgroup, own_cgroup, sizeof(jobs_cgroup));
-	if (job_groups_from_own(jobs_cgroup, sizeof(jobs_cgroup)) < 0)
-		jobs_cgroup[0] = '\0';
+	if (cgroup_name_of(getpid(), own_cgroup, sizeof(own_cgroup)) == 0)
+		job_groups_find(&job_groups);
 }
 
 static struct thread *find_thread(struct thread *table, pid_t tid)
@@ -84,7 +82,7 @@ static void read_groups(void)
 /* Returns false if the thread is gone. */
 static bool read_cgroup(pid_t tid, uint32_t *ret_job)
 {
-	const size_t len = strlen(jobs_cgroup);
+	const char *rest;
 	char name[512];
 	uint64_t job;
 	uint32_t gen;
@@ -92,8 +90,8 @@ static bool read_cgroup(pid_t tid, uint32_t *ret_job)
 	*ret_job = 0;
 	if (cgroup_name_of(tid, name, sizeof(name)) < 0)
 		return false;
-	if (len && strncmp(name, jobs_cgroup, len) == 0 &&
-	    jobid_from_group(name + len, &job, &gen) && jobid_home(job) == server.node)
+	rest = job_groups_rest(&job_groups, name, NULL);
+	if (rest && jobid_from_group(rest, &job, &gen) && jobid_home(job) == server.node)
 		*ret_job = jobid_seq(witness_root_of(job));
 	return true;
 }

@@ -6,7 +6,7 @@
 start_machine() { # NUMBER CPU-MODEL
 	# An emulated CPU needs no defence against speculation, which would make it several times slower.
 	local fast='mitigations=off no_timer_check systemd.ssh_auto=no'
-	qemu-system-x86_64 -machine q35,accel=tcg -cpu "$2" -m 1024 -nodefaults -display none \
+	qemu-system-x86_64 -machine q35,accel=tcg -cpu "$2" -m "${machine_mib:-1024}" -nodefaults -display none \
 		-kernel /machine/vmlinuz -initrd /machine/initrd.img \
 		-append "root=/dev/vda rw console=ttyS0 quiet $fast net.ifnames=0 systemd.hostname=vm$1 systemd.machine_id=$(printf %032x "$1")" \
 		-drive file=/machine/disk,if=virtio,format=raw,snapshot=on -serial "file:$test_tmp/console$1" \

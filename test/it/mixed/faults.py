@@ -9,7 +9,7 @@ GRACE_S = 30  # longer than the usual outages; a family waits this long for its 
 SHORT_GRACE_S = 5
 
 # Prints the guests of the job $0: each is the parent of a mosix-init in the job's cgroup.
-GUESTS = """for p in $(cat /sys/fs/cgroup/system.slice/mosixd.service/jobs/$0.*/cgroup.procs); do
+GUESTS = """for p in $(cat /sys/fs/cgroup/mosix-jobs.service/jobs/$0.*/cgroup.procs); do
     ps -o comm=,ppid= -p $p | awk '$1 == "mosix-init" { print $2 }'
 done | while read -r p; do [ "$(cat /proc/$p/comm)" != mosix-guest ] || echo $p; done"""
 

@@ -240,12 +240,34 @@ static void test_crowded_container(void **state)
 	test_rmdir(dir);
 }
 
+static void test_usable_swap(void **state)
+{
+	char *dir = machine(), path[512];
+	struct sample_headroom h;
+	struct sample_node n;
+
+	node_open(&n, dir, true, path);
+	put(dir, "proc/swaps",
+	    "Filename Type Size Used Priority\n/swap\tfile\t2097152\t1048576\t-2\n");
+	sample_node_headroom(&n, &h);
+	assert_int_equal(h.swap_mib, 1024 - 2048 / 5);
+	put(dir, "proc/swaps",
+	    "Filename Type Size Used Priority\n/swap\tfile\t1048576\t524288\t-2\n"
+	    "/dev/zram0\tpartition\t1048576\t524288\t100\n");
+	sample_node_headroom(&n, &h);
+	assert_int_equal(h.swap_mib, 512 - 1024 / 5);
+	assert_int_equal(h.swap_percent, 50);
+	sample_node_close(&n);
+	test_rmdir(dir);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_whole_machine), cmocka_unit_test(test_schedstat),
 		cmocka_unit_test(test_container),     cmocka_unit_test(test_real_machine),
 		cmocka_unit_test(test_speed),         cmocka_unit_test(test_crowded_container),
+		cmocka_unit_test(test_usable_swap),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

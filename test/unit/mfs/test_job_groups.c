@@ -15,14 +15,21 @@
 
 static void test_jobs_group_from_own_group(void **state)
 {
-	char group[64] = "/system.slice/mosixd.service/guests", small[8] = "/guests";
+	struct cgroup_path jobs;
+	struct job_groups g;
 
-	assert_int_equal(job_groups_from_own(group, sizeof(group)), 0);
-	assert_string_equal(group, "/system.slice/mosixd.service/jobs/");
-	assert_int_equal(job_groups_from_own(small, sizeof(small)), 0);
-	assert_string_equal(small, "/jobs/");
-	strcpy(small, "/other");
-	assert_true(job_groups_from_own(small, sizeof(small)) < 0);
+	job_groups_from_own(&g, "/box/system.slice/mosixd.service/guests",
+			    "/cg/box/system.slice/mosixd.service/guests");
+	assert_string_equal(
+		job_groups_rest(&g, "/box/system.slice/mosixd.service/jobs/1.2.1", NULL), "1.2.1");
+	assert_string_equal(job_groups_rest(&g, "/box/mosix-jobs.service/jobs/user-7/1.2.1", &jobs),
+			    "user-7/1.2.1");
+	assert_string_equal(jobs.s, "/cg/box/mosix-jobs.service/jobs");
+	assert_null(job_groups_rest(&g, "/mosix-jobs.service/jobs/1.2.1", NULL));
+	assert_null(job_groups_rest(&g, "/box/user.slice/mosix-jobs.service/jobs/1.2.1", NULL));
+	job_groups_from_own(&g, "/guests", "/cg/guests");
+	assert_string_equal(job_groups_rest(&g, "/jobs/1.2.1", NULL), "1.2.1");
+	assert_null(job_groups_rest(&g, "/mosix-jobs.service/jobs/1.2.1", NULL));
 }
 
 static bool add_home(const char *path, uint64_t job, void *sum)
@@ -34,20 +41,27 @@ static bool add_home(const char *path, uint64_t job, void *sum)
 
 static void test_each_visits_all_jobs(void **state)
 {
-	static const char *const groups[] = {"1.7.1", "user-1001/20.3.2", "user-1001/10.4.1",
-					     "user-0", "cgroup.stat"};
+	static const char *const groups[] = {"system.slice/mosixd.service/jobs/1.7.1",
+					     "mosix-jobs.service/jobs/user-1001/20.3.2",
+					     "mosix-jobs.service/jobs/user-1001/10.4.1",
+					     "mosix-jobs.service/jobs/user-0",
+					     "mosix-jobs.service/jobs/cgroup.stat"};
+	struct job_groups g;
 	char top[] = "/tmp/job-groups.XXXXXX", path[128];
 	uint64_t sum = 0;
 
 	assert_non_null(mkdtemp(top));
-	snprintf(path, sizeof(path), "%s/", top);
+	snprintf(path, sizeof(path), "%s/system.slice/mosixd.service/guests", top);
+	job_groups_from_own(&g, path + strlen(top), path);
+	assert_false(job_groups_exist(&g));
 	for (size_t i = 0; i < ARRAY_SIZE(groups); i++) {
 		char group[128];
 
-		snprintf(group, sizeof(group), "%s%s", path, groups[i]);
+		snprintf(group, sizeof(group), "%s/%s", top, groups[i]);
 		assert_int_equal(mkdir_p(group, 0700), 0);
 	}
-	assert_false(job_groups_each(path, add_home, &sum));
+	assert_true(job_groups_exist(&g));
+	assert_false(job_groups_each(&g, add_home, &sum));
 	assert_int_equal(sum, 31);
 	snprintf(path, sizeof(path), "rm -r %s", top);
 	assert_int_equal(system(path), 0);

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * main() of mosix-anchor, the process of mosix-jobs.service. It only waits, because systemd removes
+ * the cgroup of a service without a process. See daemon/base/jobs_cgroup.h.
+ */
+#include <unistd.h>
+
+#include "common/version.h"
+
+int main(int argc, char **argv)
+{
+	version_exit_if_asked(argc, argv);
+	for (;;)
+		pause();
+}

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Chooses the place of the jobs' cgroup, and sets its weight and its fence; see jobs_cgroup.h. */
+#include "daemon/base/jobs_cgroup.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/array.h"
+#include "common/log.h"
+#include "common/number.h"
+#include "common/system/cgroup.h"
+#include "common/system/kernel_file.h"
+#include "daemon/base/cgroups.h"
+#include "policy/balance/weight.h"
+
+#define OVERRUN_SHARE 128 /* the kernel throttles jobs hard that are further above their fence */
+
+struct place {
+	char unit[CGROUP_PATH_MAX]; /* "": this node has no such place */
+	char unit_name[CGROUP_PATH_MAX];
+};
+
+static struct {
+	struct place own, top;
+	const struct place *place;
+	char path[CGROUP_PATH_MAX];
+	bool may_have_old_helpers;
+	uint32_t weight;
+	uint64_t fence_bytes;
+} jobs;
+
+/* ------------------------------------------------------------------ the place */
+
+static bool is_at_top(void)
+{
+	return jobs.place == &jobs.top;
+}
+
+static bool has_limit(const char *group)
+{
+	static const char *const files[] = {"cpu.max",         "cpuset.cpus", "cpuset.mems",
+					    "io.max",          "memory.high", "memory.max",
+					    "memory.swap.max", "pids.max"};
+	char text[16];
+
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++)
+		if (kernel_file_read(group, files[i], text, sizeof(text)) && *text >= '0' &&
+		    *text <= '9')
+			return true;
+	return false;
+}
+
+static bool is_top_usable(void)
+{
+	if (!*jobs.top.unit || jobs.may_have_old_helpers || has_limit(jobs.own.unit) ||
+	    has_limit(cgroup_below(jobs.own.unit, "..").s))
+		return false;
+	/* systemd removes the cgroup of a unit without a process as soon as it is empty. */
+	return cgroup_pids(cgroup_below(jobs.top.unit, "main").s, NULL, 0) > 0 ||
+	       cgroup_pids(jobs.top.unit, NULL, 0) > 0;
+}
+
+/* A group with processes cannot pass controllers on, and systemd before 254 leaves one there. */
+static void count_memory(void)
+{
+	const struct cgroup_path keeper = cgroup_below(jobs.top.unit, "main");
+	pid_t pid;
+
+	(void)cgroup_create(keeper.s);
+	cgroups_hide_from_oomd(keeper.s);
+	if (cgroup_pids(jobs.top.unit, &pid, 1) > 0)
+		(void)cgroup_enter(keeper.s, pid);
+	if (cgroup_enable(jobs.top.unit, "memory") == 0)
+		(void)cgroup_enable(jobs.path, "memory");
+}
+
+static int settle(const struct place *p, struct err *e)
+{
+	const struct cgroup_path path = cgroup_below(p->unit, "jobs");
+	const int r = cgroup_create(path.s);
+
+	if (r < 0 && r != -EEXIST)
+		return err_sys(e, r, "Cannot make the control group %s", path.s);
+	if (strlen(path.s) >= sizeof(jobs.path))
+		return err_sys(e, -ENAMETOOLONG, "Cannot use the control group %s", path.s);
+	jobs.place = p;
+	memcpy(jobs.path, path.s, strlen(path.s) + 1);
+	if (is_at_top())
+		count_memory();
+	/* An earlier daemon may have been killed. */
+	jobs.weight = 0;
+	jobs.fence_bytes = UINT64_MAX;
+	jobs_cgroup_done();
+	return 1;
+}
+
+static bool has_copies(const struct place *p)
+{
+	struct stat st;
+
+	return *p->unit && stat(cgroup_below(p->unit, "jobs").s, &st) == 0 && st.st_nlink > 2;
+}
+
+static bool exists(const struct place *p)
+{
+	return *p->unit && access(cgroup_below(p->unit, "jobs").s, F_OK) == 0;
+}
+
+int jobs_cgroup_init(const char *service, const char *service_name, struct err *e)
+{
+	const struct place *p = &jobs.own;
+	int r;
+
+	snprintf(jobs.own.unit, sizeof(jobs.own.unit), "%s", service);
+	snprintf(jobs.own.unit_name, sizeof(jobs.own.unit_name), "%s", service_name);
+	jobs.top = jobs.own;
+	if (!cgroup_to_jobs_unit(jobs.top.unit) || !cgroup_to_jobs_unit(jobs.top.unit_name))
+		*jobs.top.unit = '\0';
+	jobs.may_have_old_helpers = cgroup_pids(cgroup_below(service, "guests").s, NULL, 0) > 0;
+	/* A guest of the earlier daemon may be about to make its cgroup in the existing group. */
+	if (exists(&jobs.top) && !has_copies(&jobs.own)) {
+		p = &jobs.top;
+		jobs.may_have_old_helpers = false;
+	} else if (!exists(&jobs.own) && is_top_usable()) {
+		p = &jobs.top;
+	}
+	r = settle(p, e);
+	return r < 0 ? r : 0;
+}
+
+void jobs_cgroup_done(void)
+{
+	jobs_cgroup_set_weight(WEIGHT_FULL);
+	jobs_cgroup_fence(0);
+}
+
+void jobs_cgroup_note_new_helpers(void)
+{
+	jobs.may_have_old_helpers = false;
+}
+
+int jobs_cgroup_prepare(bool is_unused, struct err *e)
+{
+	const bool is_gone = access(jobs.path, F_OK) < 0;
+	const struct place *best;
+
+	if (!is_gone && !is_unused)
+		return 0;
+	best = is_top_usable() ? &jobs.top : &jobs.own;
+	if (!is_gone && (best == jobs.place || cgroup_remove(jobs.path) < 0))
+		return 0;
+	jobs_cgroup_done();
+	log_info("Jobs now run in the control group %s/jobs", best->unit_name);
+	return settle(best, e);
+}
+
+const char *jobs_cgroup_path(void)
+{
+	return jobs.path;
+}
+
+const char *jobs_cgroup_rest(const char *name)
+{
+	return cgroup_rest_of_job(name, jobs.place->unit_name);
+}
+
+bool jobs_cgroup_counts_memory(void)
+{
+	return is_at_top();
+}
+
+/* ------------------------------------------------------------------ giving way */
+
+void jobs_cgroup_set_weight(uint32_t weight)
+{
+	char text[16];
+
+	/* A low weight is written each time, because a reload of systemd resets it. */
+	if (!is_at_top() || (weight == WEIGHT_FULL && jobs.weight == WEIGHT_FULL))
+		return;
+	snprintf(text, sizeof(text), "%" PRIu32, weight);
+	jobs.weight = cgroup_write(jobs.top.unit, "cpu.weight", text) < 0 ? WEIGHT_FULL : weight;
+}
+
+bool jobs_cgroup_gives_way(void)
+{
+	return is_at_top() && jobs.weight < WEIGHT_FULL;
+}
+
+void jobs_cgroup_fence(uint64_t bytes)
+{
+	char text[32] = "max";
+
+	if (!is_at_top())
+		return;
+	if (bytes) {
+		const uint64_t fence = jobs.fence_bytes;
+		uint64_t now;
+
+		if (!kernel_file_read(jobs.path, "memory.current", text, sizeof(text)))
+			return;
+		now = number_after(text, "", 10);
+		if (bytes <= fence && now <= fence + fence / OVERRUN_SHARE)
+			return;
+		/* With a lower number, the write would wait for the disk. */
+		bytes = MAX(bytes, now);
+		snprintf(text, sizeof(text), "%" PRIu64, bytes);
+	}
+	if (bytes != jobs.fence_bytes)
+		(void)cgroup_write(jobs.path, "memory.high", text);
+	jobs.fence_bytes = bytes;
+}

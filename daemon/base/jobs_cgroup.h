@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The cgroup "jobs", which holds the cgroups of all copies on this node.
+ *
+ * It lies in mosix-jobs.service, at the top of the hierarchy, where its weight counts against the
+ * owner's programs, and each copy has its own memory cgroup. It lies in mosixd's own service if
+ * that unit does not run, or if the administrator has limited mosixd's, or until the jobs and
+ * helpers of an earlier release are gone. Only one of the two exists at a time.
+ */
+#ifndef MOSIX_DAEMON_BASE_JOBS_CGROUP_H
+#define MOSIX_DAEMON_BASE_JOBS_CGROUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/err.h"
+
+/*
+ * Takes over the group of an earlier daemon, or makes one. @service and @service_name are the path
+ * and the kernel's name of mosixd's cgroup. Returns 0 or a negative errno.
+ */
+int jobs_cgroup_init(const char *service, const char *service_name, struct err *e);
+/* Ends the effect of jobs_cgroup_set_weight() and jobs_cgroup_fence(). */
+void jobs_cgroup_done(void);
+
+/* Notes that the programs of /mfs are of this release, and so know jobs in both places. */
+void jobs_cgroup_note_new_helpers(void);
+/*
+ * Call it before a copy starts. It remakes a group that is gone, and if @is_unused it also moves
+ * the group to its best place. Returns 1 if the group is new, 0 if not, or a negative errno.
+ */
+int jobs_cgroup_prepare(bool is_unused, struct err *e);
+
+/* The text changes when the group moves, but the pointer stays valid. */
+const char *jobs_cgroup_path(void);
+/* Returns the rest of a process's cgroup @name after "jobs/", or NULL if it is not in a job. */
+const char *jobs_cgroup_rest(const char *name);
+/* True if each copy is to have its own memory cgroup. */
+bool jobs_cgroup_counts_memory(void);
+
+/* Sets the cpu.weight of all jobs together, if the group's place allows that. */
+void jobs_cgroup_set_weight(uint32_t weight);
+bool jobs_cgroup_gives_way(void);
+/*
+ * Makes the jobs swap their own pages, and not the owner's, once they have @bytes or what they have
+ * now. The fence only rises, until 0 removes it. It yields to jobs that the kernel cannot swap.
+ */
+void jobs_cgroup_fence(uint64_t bytes);
+
+#endif
