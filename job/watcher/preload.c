@@ -3,6 +3,7 @@
 #include "job/watcher/preload.h"
 
 #include <elf.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stddef.h>
@@ -10,9 +11,12 @@
 #include <string.h>
 #include <sys/user.h>
 #include <unistd.h>
+#include <linux/openat2.h>
 
 #include "ckpt/process/far_semaphore.h"
+#include "ckpt/process/file_reader.h"
 #include "ckpt/process/inject.h"
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
@@ -41,26 +45,52 @@ static bool has_name_of_python(pid_t pid)
 	       word_list_has_prefix_of(names, basename(exe));
 }
 
+static bool is_system_python(pid_t pid)
+{
+	return has_name_of_python(pid) && proc_maps_each(pid, is_system_loader, NULL) > 0;
+}
+
+/* Finds the library as the loader will. access() would use our real user, and our own root. */
+static int check_library(void *root)
+{
+	_cleanup_fd_ int fd =
+		open_resolved(*(const int *)root, FAR_LIBRARY, O_PATH, RESOLVE_IN_ROOT);
+
+	if (fd < 0)
+		return fd;
+	return faccessat(fd, "", R_OK, AT_EACCESS | AT_EMPTY_PATH) < 0 ? -errno : 0;
+}
+
+static int open_root(pid_t pid)
+{
+	return open(proc_path(pid, "root").s, O_PATH | O_CLOEXEC);
+}
+
 bool preload_is_python(pid_t pid)
 {
-	return has_name_of_python(pid) && proc_maps_each(pid, is_system_loader, NULL) > 0 &&
-	       access(proc_path(pid, "root" FAR_LIBRARY).s, R_OK) == 0;
+	_cleanup_fd_ int root = is_system_python(pid) ? open_root(pid) : -1;
+
+	return root >= 0 && check_library(&root) == 0;
 }
 
 /* The loader obeys only the last such variable, so ours repeats the user's. */
-bool preload_make_variable(pid_t pid, char ret[PATH_MAX])
+static bool make_variable(pid_t pid, char ret[PATH_MAX])
 {
 	_cleanup_free_ char *text = NULL;
 	const char *own = VARIABLE;
 	size_t len;
 
-	if (!preload_is_python(pid) ||
-	    file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) < 0)
+	if (file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) < 0)
 		return false;
 	for (size_t at = 0; at < len; at += strlen(text + at) + 1)
 		if (strncmp(text + at, VARIABLE, strlen(VARIABLE)) == 0)
 			own = text + at;
 	return snprintf(ret, PATH_MAX, "%s " FAR_LIBRARY, own) < PATH_MAX;
+}
+
+bool preload_make_variable(pid_t pid, char ret[PATH_MAX])
+{
+	return preload_is_python(pid) && make_variable(pid, ret);
 }
 
 /* The stack holds argc, argv and envp, each ended by 0, and then pairs up to one with AT_NULL. */
@@ -111,6 +141,20 @@ bool preload_is_missing(pid_t pid)
 	return has_name_of_python(pid) && proc_maps_each(pid, is_library, NULL) == 0;
 }
 
+/* As preload_is_python(), for a caller that is root. */
+static bool is_python_for_its_user(pid_t pid)
+{
+	_cleanup_fd_ int root = is_system_python(pid) ? open_root(pid) : -1;
+	int r;
+
+	if (root < 0)
+		return false;
+	r = tasks_become_user_of(pid);
+	if (r == 0)
+		r = file_reader_as_user(check_library, &root);
+	return file_user_become_root() == 0 && r == 0;
+}
+
 struct frame {
 	char path[sizeof("/proc/self/exe")];
 	char name[sizeof(FAR_RESTARTED) + 16];
@@ -127,8 +171,8 @@ bool preload_write_call(pid_t pid, int memory, uint64_t stack, struct preload_ca
 	size_t count = 0;
 	uint64_t argc;
 
-	if (!preload_make_variable(pid, f.preload) || proc_read(pid, "comm", &name) < 0 ||
-	    proc_stat(pid, &st) < 0 ||
+	if (!is_python_for_its_user(pid) || !make_variable(pid, f.preload) ||
+	    proc_read(pid, "comm", &name) < 0 || proc_stat(pid, &st) < 0 ||
 	    pread(memory, &argc, sizeof(argc), (off_t)st.stack) != sizeof(argc) ||
 	    pread(memory, f.envp, sizeof(f.envp), (off_t)(st.stack + 8 * (argc + 2))) <= 0)
 		return false;

@@ -12,6 +12,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* The next three look into the job's files, so the caller must be the job's user. */
+
 /* True if the process is a Python that can load the library. */
 bool preload_is_python(pid_t pid);
 /* Writes that variable. Returns false if the process is no such Python. */
@@ -30,6 +32,7 @@ struct preload_call {
 /*
  * Prepares a process that is stopped in its loader to execute itself again, with the library.
  * Writes to its open @memory, below the @stack pointer. Returns false if it cannot.
+ * The caller is root; it looks for the library with the rights of the process.
  */
 bool preload_write_call(pid_t pid, int memory, uint64_t stack, struct preload_call *ret);
 

@@ -219,3 +219,14 @@ libexec=/usr/libexec/mosix
 on_exit "lab sh n1 sh -c 'sed -i /^same_trees/d /etc/mosix/mosixd.conf; systemctl reload mosixd'"
 on_exit "lab sh n2 sh -c 'umount -l $libexec; rm -rf /root/libexec'"
 try "a Python runs at home if the other node lacks mosix-far.so" no_library
+
+# Now n2 has the library again, but only for root. The loader would complain of a library that it cannot open.
+closed_library() {
+	lab sh n1 cat $libexec/mosix-far.so | lab sh n2 sh -c 'umask 077; cat >/root/libexec/mosix-far.so'
+	assert_eq "$(family <<-'SH'
+		program far <<<'python3 -c "import os; os.system(\"where\")"; :'
+		mosix-run --spread --on n2 --send far sh -c 'far; :'
+	SH
+	)" away
+}
+try "the user's rights, not root's, decide whether a Python in a child gets it" closed_library
