@@ -104,6 +104,9 @@ A process stays at home if:
   in WAL mode;
 - it shares memory, as with *multiprocessing.Value*;
 - it listens at a unix socket, as Python's fork server does;
+- it has an open file that no relative has, while a descriptor that it may have sent waits in a unix
+  socket. One that its user has sent counts, unless only programs outside jobs have the sending socket;
+- it has sent an output file, an eventfd or the like to another user's process, and both still have it;
 - it has threads or has used SEM_UNDO, and a System V semaphore that its user may change has been used
   since it began;
 - it has more than 200 sockets or 250 other descriptors, or shares a descriptor above 1023. About 750
@@ -122,7 +125,8 @@ it. Opening a further lock of its pool fails, with a message.
 
 Balancing takes a child away again a few seconds after its reason has gone. The child stays while it
 maps a file for writing, shares a named pipe, or talks more than it computes. It also
-stays while its user's System V semaphores or queues are in use. If it soon comes back, it waits four
+stays while its user's System V semaphores or queues are in use, or a descriptor that it may have sent
+waits in a socket. If it soon comes back, it waits four
 times as long as before, and 13 minutes at most. A drain does not wait, but leaves a child that shares
 something. *mosixctl migrate* and a lack of memory move it with a warning, unless it may hold a semaphore
 with SEM_UNDO.
@@ -250,8 +254,12 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   and the calls that change a file's mode, owner or times.
 - *access*(2) grants everything on _/dev/fd/N_ if the deputy keeps that descriptor. *readlink*(2) shows a
   memfd for it if the path is relative, and *linkat*(2) fails with EXDEV.
-- If a process leaves while a descriptor that it has sent is on its way to a process outside the job,
-  the two no longer share that file.
+- A process that leaves no longer shares a file that it has sent (SCM_RIGHTS) if the receiver is outside
+  the container in which MOSIX runs. The same can happen if the descriptor waits in a socket that is
+  itself being sent, or if only a program outside jobs still has the sending socket. A child that
+  has come home and leaves again also overlooks a receiver of another user.
+- If a process sends the reading end of a pipe and keeps it open, its deputy may take input from a
+  receiver of another user, or from a relative that gets that end while the process is leaving.
 - A child's *shutdown*(2) of a socket that is also the standard output of its relatives may have no
   effect if the child ends at once.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.

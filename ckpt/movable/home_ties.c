@@ -11,6 +11,7 @@
 #include "ckpt/files/shared_files.h"
 #include "ckpt/movable/descriptors.h"
 #include "ckpt/movable/home_ipc.h"
+#include "ckpt/movable/outsiders.h"
 #include "ckpt/process/family_helpers.h"
 #include "common/number.h"
 
@@ -163,6 +164,9 @@ void home_ties_check(struct look *l)
 		look_report(l, RESOURCE_HOME_OBJECT, NULL, "System V IPC");
 	count = l->result->count;
 	check_mappings(l);
+	if (l->result->count == count && outsiders_is_user_sending(l->job->uid) &&
+	    outsiders_is_awaiting(l->snapshot))
+		look_report(l, RESOURCE_HOME_OBJECT, NULL, "a descriptor that waits in a socket");
 	if (l->result->count == count)
 		check_descriptors(l);
 	l->result->shares_with_family = l->result->count > count;

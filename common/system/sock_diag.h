@@ -56,4 +56,10 @@ int sock_diag_receive(int fd, const struct sock_diag_reader *reader);
 const void *sock_diag_attribute(const struct sock_diag_report *report, int type, size_t min_len,
 				size_t *ret_len);
 
+/*
+ * Returns the inode of the other end of the unix socket @inode. Returns 0 if that end is closed or
+ * not accepted yet, if there is none, or if the socket is not of the caller's network namespace.
+ */
+uint32_t sock_diag_unix_peer(uint32_t inode);
+
 #endif

@@ -10,9 +10,9 @@
 #include <sys/resource.h>
 #include <linux/major.h>
 
+#include "ckpt/movable/outsiders.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/name_service.h"
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -41,35 +41,16 @@ struct search {
 
 /* ------------------------------------------------------------------------------- sharing */
 
-static struct snapshot *list_others(const struct search *s)
-{
-	_cleanup_dir_ DIR *proc = opendir("/proc");
-	_cleanup_free_ pid_t *pids = NULL;
-	size_t count = 0, capacity = 0;
-	const struct dirent *entry;
-	struct stat st;
-
-	while (proc && (entry = readdir(proc))) {
-		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
-
-		if (pid > 0 && pid != s->deputy && pid != getpid() &&
-		    stat(proc_path(pid, ".").s, &st) == 0 && st.st_uid == s->spec->uid &&
-		    !snapshot_has_process(s->job, pid) &&
-		    ARRAY_APPEND(pids, capacity, count, pid) < 0)
-			return NULL;
-	}
-	return proc ? snapshot_take_of(pids, count) : NULL;
-}
-
 /* An error counts as "shared". */
 static bool is_shared(struct search *s, struct holding *own)
 {
 	const char *name = holding_name(own);
 
 	if (!s->others)
-		s->others = list_others(s);
+		s->others = outsiders_snapshot(s->job, s->spec->uid);
 	for (struct holding *h = NULL; name && snapshot_next(s->others, HOLDS_DESCRIPTOR, &h);)
-		if (holding_is(h, name) && holding_is_same_file(own, h->pid, h->number))
+		if (h->pid != s->deputy && h->pid != getpid() && holding_is(h, name) &&
+		    holding_is_same_file(own, h->pid, h->number))
 			return true;
 	return snapshot_error(s->others) < 0;
 }

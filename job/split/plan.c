@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <linux/kcmp.h>
 
+#include "ckpt/movable/outsiders.h"
 #include "ckpt/process/snapshot.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -22,6 +23,9 @@
 	"in common with other processes; close it in the workers, or open it after they have " \
 	"started"
 #define TOO_MANY "beyond the pipes and files that can travel; close some, or start fewer workers"
+#define MAYBE_SENT                                                                        \
+	"open, and may have sent it to a process that has not received it yet; let that " \
+	"one read its socket"
 
 struct holders {
 	int own, others; /* for a file, 0 unless they have the same open file */
@@ -81,17 +85,6 @@ static void note_holder(struct planner *p, struct holding *held)
 	}
 }
 
-/* Returns false if the process has to stay. */
-static bool note_holders(struct planner *p, const pid_t *family, size_t count)
-{
-	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(family, count);
-
-	snapshot_show_hidden(s);
-	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
-		note_holder(p, h);
-	return snapshot_error(s) == 0 && !p->maps_written_file;
-}
-
 /* A caller that collects output, as GNU parallel does, may have deleted the file already. */
 static bool is_file(const struct tied_fd *fd, const struct holders *h)
 {
@@ -108,6 +101,109 @@ static bool is_stream(const struct tied_fd *fd, const struct holders *h)
 	if (is_input(fd))
 		return h->others && !fd->is_at_end;
 	return fd->number == STDERR_FILENO || (h->others && !(fd->flags & O_APPEND));
+}
+
+/* True if it would move as in any job, but not if another process had it too. */
+static bool is_taken_along(const struct tied_fd *fd, const struct holders *h)
+{
+	if (h->others || fd->kind == TIED_NOTHING || fd->kind == TIED_TERMINAL)
+		return false;
+	if (fd->kind == TIED_OBJECT || fd->kind == TIED_DELETED)
+		return true;
+	return !is_stream(fd, h) && is_stream(fd, &(struct holders){.others = BOTH_ENDS});
+}
+
+/* The deputy reads ahead in such a pipe. */
+static bool is_only_reader(const struct tied_fd *fd, const struct holders *h)
+{
+	return fd->kind == TIED_PIPE && is_input(fd) && is_stream(fd, h) && !(h->others & R_OK);
+}
+
+/* A running tree may have grown since it was listed. */
+static bool is_outside(const struct tree *t, pid_t pid)
+{
+	struct proc_stat st;
+
+	if (proc_stat(pid, &st) < 0)
+		return false;
+	for (int depth = 0; depth < GRAFTED_MAX; depth++) {
+		if (tree_has(t, st.parent))
+			return false;
+		if (proc_stat(st.parent, &st) < 0)
+			break;
+	}
+	return true;
+}
+
+/* Notes who else of @uid has the descriptors for which @matters is true, but for @known. */
+static bool note_outsiders(struct planner *p, const struct snapshot *known, uid_t uid,
+			   bool (*matters)(const struct tied_fd *fd, const struct holders *h))
+{
+	_cleanup_snapshot_ struct snapshot *s = NULL;
+	size_t wanted[TIES_FDS_MAX], count = 0;
+
+	for (size_t i = 0; i < p->ties->fd_count; i++)
+		if (matters(&p->ties->fds[i], &p->holders[i]))
+			wanted[count++] = i;
+	if (!count)
+		return true;
+	s = outsiders_snapshot(known, uid);
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
+		const uint64_t name = ties_name(h);
+
+		for (const size_t *i = wanted; i < wanted + count; i++) {
+			const struct tied_fd *fd = &p->ties->fds[*i];
+
+			if (fd->name == name &&
+			    (fd->kind == TIED_PIPE ||
+			     holding_is_same_file(h, p->pid, fd->number)) &&
+			    is_outside(p->tree, h->pid))
+				p->holders[*i].others |= holding_access(h);
+		}
+	}
+	return snapshot_error(s) == 0;
+}
+
+/* Any of its descriptors may be the one that waits in a socket. Returns false if it must stay. */
+static bool note_unseen_holder(struct planner *p)
+{
+	for (size_t i = 0; i < p->ties->fd_count; i++) {
+		const struct tied_fd *fd = &p->ties->fds[i];
+
+		if (is_taken_along(fd, &p->holders[i]))
+			return refuse(p, fd, MAYBE_SENT);
+		if (is_only_reader(fd, &p->holders[i]))
+			p->holders[i].others |= R_OK;
+	}
+	return true;
+}
+
+static bool may_have_sent(const struct tree *t, uid_t uid)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(t->pids, t->count);
+
+	return outsiders_is_user_sending(uid) && outsiders_is_awaiting(s);
+}
+
+/*
+ * Returns false if the process has to stay. Only its user's processes count as further readers,
+ * because a guest has both ends of its job's pipes.
+ */
+static bool note_holders(struct planner *p, const pid_t *family, size_t count)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(family, count);
+	bool is_in_doubt;
+	uid_t uid;
+
+	if (proc_uid(p->tree->pids[0], &uid) < 0)
+		return false;
+	is_in_doubt = may_have_sent(p->tree, uid);
+	snapshot_show_hidden(s);
+	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
+		note_holder(p, h);
+	return snapshot_error(s) == 0 && !p->maps_written_file &&
+	       note_outsiders(p, s, OUTSIDERS_OF_ANY_USER, is_taken_along) &&
+	       note_outsiders(p, s, uid, is_only_reader) && (!is_in_doubt || note_unseen_holder(p));
 }
 
 /* Returns the first descriptor that is the same open file as @fd, or the same terminal. */
@@ -214,6 +310,34 @@ bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *f
 		if (!plan_descriptor(&p, &t->fds[i], &p.holders[i]))
 			return false;
 	return true;
+}
+
+static bool is_read_ahead(const Mosix__JobSpec *spec, const struct tied_fd *fd)
+{
+	for (size_t i = 0; i < spec->n_descriptors; i++) {
+		const Mosix__Descriptor *d = spec->descriptors[i];
+
+		if (d->number == (uint32_t)fd->number)
+			return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
+			       !d->on_demand;
+	}
+	return false;
+}
+
+bool plan_is_read_by_outsider(const Mosix__JobSpec *spec, const struct ties *t, const pid_t *family,
+			      size_t count)
+{
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(family, count);
+	struct planner p = {.pid = t->tree.pids[0], .ties = t, .tree = &t->tree};
+	bool is_found;
+
+	for (size_t i = 0; i < t->fd_count; i++)
+		p.holders[i].others = is_read_ahead(spec, &t->fds[i]) ? 0 : R_OK;
+	is_found = may_have_sent(&t->tree, spec->uid) ||
+		   !note_outsiders(&p, s, spec->uid, is_only_reader);
+	for (size_t i = 0; i < t->fd_count; i++)
+		is_found |= is_read_ahead(spec, &t->fds[i]) && p.holders[i].others & R_OK;
+	return is_found;
 }
 
 bool plan_find_carried(struct carriable *ret, const struct tree *t, const Mosix__JobSpec *root)

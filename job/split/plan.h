@@ -10,6 +10,9 @@
  *   That includes its parent's pipes, if it has more of them than a job has streams.
  * - What nobody else has moves as in every job. Anything else keeps the process at home.
  *
+ * The others need not be relatives: the process may have sent a descriptor to anybody. While one
+ * may be on its way, the process takes nothing along as its own, and reads all pipes on demand.
+ *
  * Its descendants may share with other processes only what it has itself.
  */
 #ifndef MOSIX_JOB_SPLIT_PLAN_H
@@ -46,6 +49,12 @@ bool plan_make(struct plan *ret, pid_t pid, const struct ties *t, const pid_t *f
  * obstacle. */
 bool plan_admits(const struct ties *t, struct ties *of_descendant, const pid_t *family,
 		 size_t count);
+/*
+ * True if a process outside the @family may by now read a pipe that the plan in @spec lets the
+ * deputy read ahead. This is quicker than a new plan in a large family.
+ */
+bool plan_is_read_by_outsider(const Mosix__JobSpec *spec, const struct ties *t, const pid_t *family,
+			      size_t count);
 /*
  * Call the first before ties_read(), which then skips what it has found, and the second after
  * plan_make(). They return false if the process has to stay, with the obstacle in their first

@@ -315,6 +315,26 @@ back_and_forth() {
 }
 try "the offset stays common when it comes home and leaves again" back_and_forth
 
+sent_from_home() {
+	gives $'home\na descriptor that waits in a socket\n4' <<-'SH'
+		python3 -c 'from work import *
+		s = socket.socket(socket.AF_UNIX); s.bind("socket"); s.listen(); mark("bound"); await_file("receive")
+		f = socket.recv_fds(c := s.accept()[0], 1, 1)[1][0]; mark("received")
+		await_file("written"); print(os.lseek(f, 0, os.SEEK_CUR))' &
+		await bound
+		play <<-'PY' &
+		def send():
+		    f, s = os.open("f", os.O_WRONLY | os.O_CREAT), socket.socket(socket.AF_UNIX); s.connect("socket")
+		    socket.send_fds(s, [b"f"], [f]); s.close(); print(where()); mark("sent")
+		    await_file("go"); os.write(f, b"text"); mark("written")
+		worker(send); os.wait()
+		PY
+		await sent; mosixctl explain $(last) | grep -om1 'a descriptor that waits in a socket' || :
+		: >receive; await received; mosixctl migrate $(last) n2 >/dev/null; : >go; wait
+	SH
+}
+try "balancing leaves it at home until a file that it has sent has arrived" sent_from_home
+
 shared_input() {
 	gives $'1 away\n2\n3 away\n4' <<-'SH'
 		seq 4 >list

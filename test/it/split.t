@@ -211,6 +211,65 @@ file_on_its_way() {
 }
 try "a file that a worker has sent stays shared, although its parent has not received it yet" file_on_its_way
 
+# A process outside the job receives the worker's file only when the worker has left, or MOSIX has said why it stays.
+sent_outside() { # SOCKET-TYPE CODE-AFTER-THE-SEND
+	gives 4 <<-SH
+		python3 - <<-'PY' &
+		import os, socket
+		s = socket.socket(socket.AF_UNIX, socket.$1); s.bind("socket"); s.type == socket.SOCK_DGRAM or s.listen()
+		open("bound", "w"); os.system("await receive")
+		f = socket.recv_fds(s if s.type == socket.SOCK_DGRAM else (c := s.accept()[0]), 1, 1)[1][0]
+		os.system("await written"); print(os.lseek(f, 0, os.SEEK_CUR))
+		PY
+		await bound
+		mosix-run --spread --on n2 python3 -c 'import os, socket, work
+		if os.fork(): os.wait(); exit()
+		f = os.open("f", os.O_WRONLY | os.O_CREAT); s = socket.socket(socket.AF_UNIX, socket.$1); s.connect("socket")
+		socket.send_fds(s, [b"f"], [f]); $2
+		work.leave(); open("left", "w"); os.write(f, b"text"); open("written", "w")' 2>/dev/null &
+		until [ -e left ] || mosixctl explain \$! 2>&1 | grep -q 'may have sent'; do sleep 0.1; done; : >receive; wait
+	SH
+}
+try "and so does one that is on its way out of the job" sent_outside SOCK_STREAM pass
+try "also if the worker has closed its socket" sent_outside SOCK_STREAM 's.close()'
+! campaign || try "or has sent a datagram" sent_outside SOCK_DGRAM 's.close()'
+
+other_receiver() {
+	FAMILY_USER=root gives 4 <<-'SH'
+		chmod 777 .
+		setpriv --reuid bob python3 - <<-'PY' &
+		import os, socket
+		s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM); s.bind("socket"); open("bound", "w")
+		f = socket.recv_fds(s, 1, 1)[1][0]; open("received", "w")
+		os.system("until [ -e written ]; do sleep 0.02; done"); print(os.lseek(f, 0, os.SEEK_CUR))
+		PY
+		await bound
+		mosix-run --spread --on n2 python3 -c 'import os, socket, work
+		if os.fork(): os.wait(); exit()
+		f = os.open("f", os.O_WRONLY | os.O_CREAT); s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM); s.connect("socket")
+		socket.send_fds(s, [b"f"], [f]); s.close(); os.system("await received")
+		while not work.is_away() and not os.path.exists("end"): sum(range(300000))
+		os.write(f, b"text"); open("written", "w")' 2>/dev/null &
+		until [ -e written ] || mosixctl explain $! 2>&1 | grep -q 'in common with other'; do sleep 0.1; done; : >end; wait
+	SH
+}
+try "and one that another user's process has received" other_receiver
+
+unrelated_descriptors() {
+	gives $'left with a file\n14' <<-'SH'
+		cat >p.py <<-'PY'
+		import os, socket, subprocess
+		def run(code): subprocess.run(["mosix-run", "--spread", "--on", "n2", "python3", "-c", "import os, work\n" + code], check=True)
+		a, b = socket.socketpair(); socket.send_fds(a, [b"x"], [0])
+		run('if os.fork(): os.wait()\nelse: f = open("f", "w"); work.leave(); print("left with a file")')
+		a.close()  # now anybody may have sent it
+		run('import multiprocessing as m\nwith m.Pool(2) as pool: print(sum(pool.map(work.square, range(4))))')
+		PY
+		python3 p.py
+	SH
+}
+try "workers leave while other programs of their user pass descriptors" unrelated_descriptors
+
 queues() {
 	gives 'False 7 True empty False' <<-'SH'
 		spread python3 - <<-'PY'

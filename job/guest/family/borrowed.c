@@ -14,7 +14,6 @@
 
 #include "ckpt/preload/environment.h"
 #include "ckpt/process/family_helpers.h"
-#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/number.h"
@@ -144,39 +143,19 @@ static bool has_private(const Mosix__JobSpec *spec, const struct ties *t)
 	return false;
 }
 
-/* No process shows such a descriptor, so a plan would take the sender's for a private one. */
-static bool relative_awaits_descriptor(const struct tree *t, const pid_t *family, size_t count)
-{
-	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(family, count);
-
-	snapshot_show_hidden(s);
-	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
-		const char *info =
-			!tree_has(t, h->pid) && holding_is(h, "socket:[") ? holding_info(h) : NULL;
-
-		if (info && number_after(info, "\nscm_fds:", 10))
-			return true;
-	}
-	return false;
-}
-
 /* Processes keep making pipes and temporary files. A new plan shows whether those matter. */
-static bool has_same_plan(const struct job_copy *c, const struct ties *t, uint64_t digest)
+static bool has_same_plan(const Mosix__JobSpec *spec, const struct ties *t, uint64_t digest,
+			  const pid_t *family, size_t count)
 {
-	_cleanup_free_ char *cgroup = strdup(c->cgroup);
-	_cleanup_free_ pid_t *family = NULL;
-	int not_lent;
-	const int count = cgroup ? tree_list_family(dirname(cgroup), &family, &not_lent) : -ENOMEM;
 	struct ties descendant;
 	struct plan plan;
 
-	if (count < 0 || relative_awaits_descriptor(&t->tree, family, (size_t)count) ||
-	    !plan_make(&plan, c->spec->split->pid, t, family, (size_t)count) ||
+	if (!plan_make(&plan, spec->split->pid, t, family, count) ||
 	    plan_digest(&plan, t) != digest)
 		return false;
 	for (size_t i = 1; i < t->tree.count; i++)
-		if (!read_ties(c->spec, t->tree.pids[i], &descendant) ||
-		    !plan_admits(t, &descendant, family, (size_t)count))
+		if (!read_ties(spec, t->tree.pids[i], &descendant) ||
+		    !plan_admits(t, &descendant, family, count))
 			return false;
 	return true;
 }
@@ -184,19 +163,23 @@ static bool has_same_plan(const struct job_copy *c, const struct ties *t, uint64
 bool borrowed_is_as_planned(const struct job_copy *c)
 {
 	const Mosix__JobSpec *spec = c->spec;
+	_cleanup_free_ char *cgroup = strdup(c->cgroup);
+	_cleanup_free_ pid_t *family = NULL;
+	int not_lent;
+	const int count = cgroup ? tree_list_family(dirname(cgroup), &family, &not_lent) : -ENOMEM;
 	struct ties t;
 
-	if (!read_ties(spec, spec->split->pid, &t) || !is_whole_copy(c, &t.tree))
+	if (count < 0 || !read_ties(spec, spec->split->pid, &t) || !is_whole_copy(c, &t.tree))
 		return false;
 	if (spec->split->is_tree)
-		return has_same_plan(c, &t, spec->split->digest);
+		return has_same_plan(spec, &t, spec->split->digest, family, (size_t)count);
 	if (t.tree.count != 1)
 		return false;
-	/* This spares a look at all descriptors of the family, to which it cannot have sent any. */
+	/* This spares a look at all descriptors of the family. */
 	if (ties_digest(&t, spec->file_fds, spec->n_file_fds, false) == spec->split->digest &&
-	    !has_private(spec, &t))
+	    !has_private(spec, &t) && !plan_is_read_by_outsider(spec, &t, family, (size_t)count))
 		return true;
-	return has_same_plan(c, &t, spec->split->plan_digest);
+	return has_same_plan(spec, &t, spec->split->plan_digest, family, (size_t)count);
 }
 
 /* The deputy cannot look for them itself: one may be killed before it becomes a proxy. */

@@ -21,6 +21,7 @@
 #include "ckpt/movable/movable.h"
 #include "common/array.h"
 #include "common/fd.h"
+#include "test/unit/alone.h"
 #include "test/unit/harness.h"
 
 #define READY 100 /* the child closes this descriptor when it has its resource */
@@ -386,5 +387,6 @@ int main(void)
 		cmocka_unit_test(test_every_row_is_complete),
 	};
 
+	hide_other_processes();
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,10 +6,16 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 
+#include "ckpt/movable/outsiders.h"
+#include "common/array.h"
+#include "common/fd.h"
 #include "job/split/plan.h"
+#include "test/unit/alone.h"
 #include "test/unit/harness.h"
 
 /* The child gets these descriptors of ours as 0, 1, 2 and so on; -1 leaves one closed. */
@@ -17,7 +23,8 @@
 #define ASSERT_STREAM(i, fd, stream, demand)                                        \
 	assert_true(plan.fds[i].number == (fd) && plan.fds[i].source == (stream) && \
 		    !plan.fds[i].is_copy && plan.fds[i].on_demand == (demand))
-#define OURS 300 /* our descriptors lie above the child's */
+#define IDLE_USER 64123 /* has no processes */
+#define OURS 300        /* our descriptors lie above the child's */
 
 __attribute__((weak)) extern char counters_start[], counters_end[];
 
@@ -259,6 +266,97 @@ static void test_objects(void **state)
 	assert_true(make_plan());
 }
 
+/* Now we are outside the child's job. */
+static bool plan_alone(void)
+{
+	return plan_make(&plan, child, &ties, &child, 1);
+}
+
+static bool stays_for(const char *reason)
+{
+	return !plan_alone() && strstr(plan.obstacle.text, reason);
+}
+
+/* Returns a socket in which @fd waits. Its sender is closed. */
+static int send_to_new_socket(int type, int fd)
+{
+	const int receiver = keep(socket(AF_UNIX, type, 0)), sender = socket(AF_UNIX, type, 0);
+	struct sockaddr_un name = {.sun_family = AF_UNIX};
+	socklen_t len = sizeof(name);
+
+	assert_int_equal(bind(receiver, (struct sockaddr *)&name, sizeof(name.sun_family)), 0);
+	assert_int_equal(getsockname(receiver, (struct sockaddr *)&name, &len), 0);
+	assert_true(type == SOCK_DGRAM || listen(receiver, 1) == 0);
+	assert_int_equal(connect(sender, (struct sockaddr *)&name, len), 0);
+	assert_int_equal(unix_send_fd(sender, "", 1, fd, 0), 1);
+	close(sender);
+	return receiver;
+}
+
+static void test_sent_descriptor(void **state)
+{
+	static const int types[] = {SOCK_STREAM, SOCK_SEQPACKET, SOCK_DGRAM};
+
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		int event = keep(eventfd(0, 0)), receiver = send_to_new_socket(types[i], event);
+		char c;
+
+		assert_true(START(event));
+		close(event);
+		assert_true(outsiders_is_user_sending(getuid()) && stays_for("may have sent"));
+		if (types[i] != SOCK_DGRAM) {
+			receiver = keep(accept(receiver, NULL, NULL));
+			assert_true(stays_for("may have sent"));
+		}
+		assert_int_equal(unix_receive_fd(receiver, &c, 1, &event, 0), 1);
+		assert_true(stays_for("in common"));
+		close(event);
+		assert_true(plan_alone());
+	}
+}
+
+static void test_sending_socket(void **state)
+{
+	const int event = keep(eventfd(0, 0));
+	int ends[2];
+
+	test_socketpair(ends);
+	ends[0] = keep(ends[0]);
+	ends[1] = keep(ends[1]);
+	assert_int_equal(unix_send_fd(ends[0], "", 1, open_file(O_RDONLY), 0), 1);
+	assert_true(geteuid() != 0 || !outsiders_is_user_sending(IDLE_USER));
+	/* The child cannot have sent through a socket that only we have. */
+	assert_true(START(event));
+	close(event);
+	assert_true(plan_alone());
+	assert_true(START(ends[0]));
+	close(ends[0]);
+	assert_true(stays_for("may have sent"));
+}
+
+static void test_sent_pipe(void **state)
+{
+	Mosix__Descriptor input = {.kind = MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM};
+	const Mosix__JobSpec spec = {.uid = getuid(),
+				     .descriptors = (Mosix__Descriptor *[]){&input},
+				     .n_descriptors = 1};
+	int p[2], receiver;
+	char c;
+
+	make_pipe(p);
+	receiver = send_to_new_socket(SOCK_DGRAM, p[0]);
+	assert_true(START(p[0]));
+	close(p[0]);
+	assert_true(plan_alone() && plan_is_read_by_outsider(&spec, &ties, &child, 1));
+	ASSERT_STREAM(0, 0, LINK_IN, true);
+	assert_int_equal(unix_receive_fd(receiver, &c, 1, &p[0], 0), 1);
+	assert_true(plan_alone() && plan_is_read_by_outsider(&spec, &ties, &child, 1));
+	ASSERT_STREAM(0, 0, LINK_IN, true);
+	close(p[0]);
+	assert_true(plan_alone() && !plan_is_read_by_outsider(&spec, &ties, &child, 1));
+	ASSERT_STREAM(0, 0, LINK_IN, false);
+}
+
 static void test_terminal(void **state)
 {
 	const int master = keep(posix_openpt(O_RDWR | O_NOCTTY));
@@ -325,10 +423,14 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_unseen_waits, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_files, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_objects, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_sent_descriptor, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_sending_socket, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_sent_pipe, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_terminal, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_many_pipes, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_digest, setup, teardown),
 	};
 
+	hide_other_processes();
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
