@@ -4,7 +4,8 @@
 jobs_group=/sys/fs/cgroup/mosix-jobs.service/jobs
 
 configure() { # N TEXT
-	on "$1" sh -c 'printf "[balance]\nenabled = no\n$0\n" >/etc/mosix/mosixd.conf && systemctl reload mosixd' "${2:-}"
+	on "$1" sh -ec 'cd /etc/mosix; [ -e first.conf ] || cp mosixd.conf first.conf
+		{ cat first.conf; printf "[balance]\nenabled = no\n$0\n"; } >mosixd.conf; systemctl reload mosixd' "${2:-}"
 }
 
 sweeps_installed() {
@@ -128,7 +129,7 @@ zram_on() {
 }
 freezes() { on 1 mosixctl metrics | awk '/^mosix_memory_actions_total.*"freeze"/ { print $2 }'; }
 
-# Four jobs, of which two fit. Without turns they would read the swap in each of their 600 rounds.
+# Four jobs, of which at most two fit. Without turns they would read the swap in each of their 600 rounds.
 in_turns() {
 	local ram read kills frozen
 	ram=$(ram_mib) read=$(counter pswpin) kills=$(counter oom_kill) frozen=$(freezes)
