@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -501,9 +502,11 @@ static int read_line(struct reader *r, char *text)
 
 void conf_init(struct conf *c)
 {
+	const long cpus = sysconf(_SC_NPROCESSORS_ONLN);
+
 	*c = (struct conf){
 		.port = CONF_PORT,
-		.guests_max = 100,
+		.guests_max = conf_default_guests(cpus > 0 ? (uint32_t)cpus : 1),
 		.guest_classes = 0xff,
 		.balance = true,
 		.home_threshold = 50,

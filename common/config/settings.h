@@ -45,6 +45,12 @@ struct conf_seed {
 
 #define CONF_DEFAULT UINT32_MAX /* not set: the policy's default applies */
 
+/* Returns the default of [guests] max for a node with @cpus. */
+static inline uint32_t conf_default_guests(uint32_t cpus)
+{
+	return cpus > 25 ? 4 * cpus : 100;
+}
+
 struct conf {
 	uint32_t node;       /* [node] number: 0 = look up our address in the map */
 	uint16_t port;       /* [node] port */

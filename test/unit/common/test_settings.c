@@ -44,7 +44,10 @@ static void test_conf_defaults(void **state)
 	assert_int_equal(load_conf("", &c, &e), 0);
 	assert_int_equal(c.port, d.port);
 	assert_int_equal(c.node, 0);
-	assert_int_equal(c.guests_max, d.guests_max);
+	assert_int_equal(c.guests_max,
+			 conf_default_guests((uint32_t)sysconf(_SC_NPROCESSORS_ONLN)));
+	assert_int_equal(conf_default_guests(8), 100);
+	assert_int_equal(conf_default_guests(128), 512);
 	assert_int_equal(c.log_level, 6);
 	assert_string_equal(c.key_path, d.key_path);
 }
