@@ -46,6 +46,10 @@ each node gets a random one.
 	The number of CPUs of each node. A range yields whole numbers. A single value may be a
 	fraction, which simulates a CPU quota.
 
+*--threads* _N_, *--thread-gain* _SHARE_
+	Each core has _N_ of these CPUs as hyperthreads (default 1). Each further busy thread adds
+	_SHARE_ to the work of its core (default 0.25).
+
 *--speed* _A-B_
 	The CPU speed of each node, where 1 is the standard CPU.
 
@@ -169,6 +173,9 @@ each node gets a random one.
 *--near-load* _LOAD_
 	Nodes whose load is within _LOAD_ of the best node count as equally good.
 
+*--guests* _N_
+	As *[guests] max* in *mosixd.conf*(5), and with the same default.
+
 ## The run
 
 *--hours* _H_
@@ -273,11 +280,12 @@ that mean for the jobs with the most processors. _messages_ counts those between
 
 The jobs on a node share its CPUs evenly, and no job uses more than one CPU. A job therefore runs at
 the rate _speed_ · min(1, _CPUs_ / _jobs_), divided by *--paging* while the node's memory is
-exceeded. Jobs compute all the time; the simulator does not model files, pipes or terminals.
+exceeded. With *--threads*, _CPUs_ means the cores plus the gain of the busy further threads; loads
+and bounds count the work of all threads. Jobs compute all the time; the simulator does not model files, pipes or terminals.
 
 Under all policies, nodes know of each other only what gossip has told them, and which jobs they
-have just sent there. Only one job leaves a node at a time. _doc/simulation.md_ has the details, and
-results.
+have just sent there. Only one job leaves a node at a time, except under *ours* on nodes with 16 CPUs
+or more, where the moves share the bandwidth. _doc/simulation.md_ has the details, and results.
 
 # EXIT STATUS
 

@@ -77,7 +77,7 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 *max* = _N_
 	How many jobs of other nodes may be here at a time; 0 allows none. If you lower it, the
-	excess guests leave. Default: 100.
+	excess guests leave. Default: four for each CPU of this node, but at least 100.
 
 *classes* = _N_ ... | *all* | *none*
 	The classes of guests (see *--class* in *mosix-run*(1)) that may come to this node
@@ -117,7 +117,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *home_threshold* = _LOAD_
 	New jobs stay at home while the load of this node is below this value. A load of 100 is one
-	busy process on one CPU of standard speed. Default: 50.
+	busy process on one CPU of standard speed. A value below 100 keeps no job at home once all
+	cores are busy and only hyperthreads are free. Default: 50.
 
 *residency* = _SECONDS_
 	The minimum time that a job stays on a node after it arrives, unless memory runs out or the

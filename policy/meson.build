@@ -2,6 +2,7 @@
 lib_policy = static_library('policy',
   'balance/balance.c',
   'balance/leave.c',
+  'balance/overlap.c',
   'balance/cheaper_node.c',
   'balance/memory_shortage.c',
   'balance/history.c',

@@ -54,7 +54,8 @@ uint32_t cluster_next(const struct cluster *c)
 
 static double rate_with(const struct sim_node *n, uint32_t count)
 {
-	double rate = n->speed * (count > n->cpus ? n->cpus / count : 1);
+	const double work = n->cores + (fmin(count, n->cpus) - n->cores) * n->thread_gain;
+	const double rate = n->speed * (count > n->cores ? work / count : 1);
 
 	return n->full ? rate / n->paging : rate;
 }
@@ -168,6 +169,7 @@ static int put_work(struct cluster *c, uint32_t job, uint32_t node, double work,
 	if (ARRAY_RESERVE(n->jobs, n->jobs_size, n->count + 1) < 0)
 		return -ENOMEM;
 	j->slot = n->count++;
+	n->guests += j->home != node;
 	n->jobs[j->slot] = job;
 	j->node = node;
 	j->finish_clock = n->clock + work;
@@ -200,6 +202,7 @@ void cluster_take(struct cluster *c, uint32_t job, int64_t now_us)
 	j->work_left = job_left(c, job);
 	j->state = j->state == JOB_DEPARTS ? JOB_STARTS : JOB_WAITS;
 	n->count--;
+	n->guests -= j->home != j->node;
 	n->jobs[j->slot] = n->jobs[n->count];
 	c->jobs[n->jobs[j->slot]].slot = j->slot;
 	if (!n->count)
@@ -246,6 +249,8 @@ int cluster_init(struct cluster *c, const struct trace *t, const struct sim_conf
 		struct sim_node *n = &c->nodes[i];
 
 		n->cpus = t->nodes[i].cpus;
+		n->cores = t->nodes[i].cores;
+		n->thread_gain = conf->thread_gain;
 		n->speed = t->nodes[i].speed;
 		n->memory = t->nodes[i].memory;
 		n->paging = conf->paging;

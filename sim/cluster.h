@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The machines of mosix-sim. Jobs share their node's CPUs evenly, no job uses more than one CPU,
- * and all jobs of a node slow down while its memory is exceeded.
+ * and all jobs of a node slow down while its memory is exceeded. They also share the loss when some
+ * of them run on hyperthreads of one core.
  *
  * All jobs of a node run at the same rate, so each node has one virtual clock: the work done per
  * job. A job ends when that clock has advanced by the job's remaining work since it came. A node
@@ -48,13 +49,14 @@ struct sim_job {
 struct sim_node {
 	/* count; relative to the standard CPU; MiB; slowdown while memory is exceeded */
 	double cpus, speed, memory, paging;
+	double cores, thread_gain;    /* see struct sim_conf */
 	int64_t last_us;              /* when the clocks were last advanced */
 	double clock, rate;           /* work done per job, and its rate per second */
 	double stay_clock, stay_rate; /* the same with one more job */
 	double memory_used;           /* MiB of its jobs */
 	double memory_reserved;       /* MiB held for jobs that leave or come */
 	uint32_t *jobs;
-	uint32_t count;
+	uint32_t count, guests; /* the latter have another home */
 	size_t jobs_size;
 	uint32_t incoming;   /* jobs that are on their way here */
 	int64_t next_us;     /* when the next job ends, if nothing changes */

@@ -175,6 +175,10 @@ const struct conf_key conf_keys[] = {
 	 set_count, AT(nodes), 1, SIM_NODES_MAX},
 	{"cluster", "cpus", "A-B", "CPUs of each node; one number may be a fraction: a quota",
 	 set_range, AT(cpus), 0.01, 1024},
+	{"cluster", "threads", "N", "hyperthreads of each core; they count as CPUs", set_count,
+	 AT(threads), 1, 8},
+	{"cluster", "thread-gain", "SHARE", "what a further busy thread adds to a core's work",
+	 set_number, AT(thread_gain), 0, 1},
 	{"cluster", "speed", "A-B", "speed of a node's CPUs; 1 is the standard CPU", set_range,
 	 AT(speed), 0.01, 100},
 	{"cluster", "memory", "A-B", "memory of each node for jobs: 512M, 8G-64G", set_range,
@@ -246,6 +250,8 @@ const struct conf_key conf_keys[] = {
 	 AT(near_load), 0, 10000},
 	{"ours", "home-threshold", "LOAD", "below this load new jobs stay at home", set_number,
 	 AT(home_threshold), 0, 100000},
+	{"ours", "guests", "N", "jobs of other homes that each node takes", set_number, AT(guests),
+	 0, 1000000},
 	{"run", "hours", "H", "time in which jobs arrive", set_number, AT(hours), 1e-4,
 	 SIM_HOURS_MAX},
 	{"run", "drain", "H", "extra time for remaining jobs; -1: until all have ended", set_number,
@@ -261,6 +267,8 @@ void sim_conf_init(struct sim_conf *c)
 	*c = (struct sim_conf){
 		.nodes = 64,
 		.cpus = {1, 1},
+		.threads = 1,
+		.thread_gain = 0.25,
 		.speed = {1, 1},
 		.memory = {4096, 4096},
 		.paging = 10,
@@ -285,6 +293,7 @@ void sim_conf_init(struct sim_conf *c)
 		.residency = -1,
 		.near_load = -1,
 		.home_threshold = -1,
+		.guests = -1,
 		.hours = 1,
 		.drain = -1,
 		.seed = 1,
@@ -326,6 +335,10 @@ int sim_conf_check(const struct sim_conf *c, struct err *e)
 	if (c->cpus.low < c->cpus.high && c->cpus.low < 1)
 		return err_set(e, -EINVAL,
 			       "cpus: a range counts whole CPUs, so it must start at 1 or more");
+	if (c->threads > 1 && c->cpus.low < c->threads)
+		return err_set(e, -EINVAL,
+			       "threads: each node needs at least %u CPUs; raise --cpus",
+			       c->threads);
 	if (c->homes > c->nodes)
 		return err_set(e, -EINVAL, "homes: there are only %u nodes", c->nodes);
 	if (c->arrivals == ARRIVALS_LOAD && !*c->trace && !c->make_units &&

@@ -41,6 +41,8 @@ struct sim_conf {
 	/* [cluster] */
 	uint32_t nodes;
 	struct range cpus;   /* per node: whole numbers, or one fraction for all nodes */
+	uint32_t threads;    /* of those per core */
+	double thread_gain;  /* what each further thread adds to a core's work */
 	struct range speed;  /* of each CPU; 1 is the standard CPU */
 	struct range memory; /* MiB for jobs; drawn evenly on a logarithmic scale */
 	double paging;       /* how much slower jobs are on a node whose memory is exceeded */
@@ -81,7 +83,7 @@ struct sim_conf {
 	double partition_start, partition_length; /* seconds; length 0: none */
 	double partition_share;                   /* share of the nodes that are cut off */
 	/* [ours]: settings of the balancer; negative: its defaults */
-	double hysteresis, residency, near_load, home_threshold;
+	double hysteresis, residency, near_load, home_threshold, guests;
 	/* [run] */
 	double hours; /* time in which jobs arrive */
 	double drain; /* extra hours for the remaining jobs; negative: unlimited */

@@ -40,6 +40,11 @@ const struct preset presets[] = {
 	 "[cluster]\nnodes = 32\ncpus = 1\n"
 	 "[jobs]\narrivals = load:0.6\nlength = bpareto:1,0.5,1000\nhomes = 8\n"
 	 "[faults]\npartition = 600,60\n[run]\nhours = 0.5\n"},
+	{"servers", "30 nodes of 16 to 256 CPUs with hyperthreads, jobs from three of them",
+	 "[cluster]\nnodes = 30\ncpus = 16-256\nthreads = 2\nmemory = 128G-1024G\n"
+	 "[jobs]\narrivals = load:0.7\nlength = bpareto:1,10,3600\n"
+	 "job-memory = bpareto:1,64M,8G\nhomes = 3\n"
+	 "[moves]\nbandwidth = 1100\n[run]\nhours = 0.2\n"},
 	{"large", "10,000 nodes for an hour",
 	 "[cluster]\nnodes = 10000\ncpus = 1-4\nspeed = 0.5-2\nmemory = 4G-32G\n"
 	 "[jobs]\narrivals = load:0.6\nlength = bpareto:1,10,3600\n"

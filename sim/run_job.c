@@ -194,16 +194,20 @@ static void remember_move(struct sim *s, uint32_t job, const struct transit_move
 	s->result->moves++;
 }
 
-/* Computes the copying time and downtime of @m. Each round sends what the job wrote in the last. */
+/*
+ * Computes the copying time and downtime of @m. Each round sends what the job wrote in the last.
+ * The move gets an even share of the link with those that are leaving already.
+ */
 static void plan_rounds(const struct sim *s, uint32_t job, struct transit_move *m)
 {
 	const struct sim_conf *c = s->conf;
 	const double copyable = m->memory * c->copyable;
 	const double rate = copyable * c->writes + job_growth(&s->c, job);
+	const double bandwidth = c->move_bandwidth / (s->outgoing[m->from] + 1);
 	double left = copyable, before = HUGE_VAL;
 
 	for (int round = 0; round < ROUNDS_MAX; round++) {
-		const double seconds = left / c->move_bandwidth;
+		const double seconds = left / bandwidth;
 
 		m->copying += seconds;
 		left = fmin(rate * seconds, copyable);
@@ -211,7 +215,7 @@ static void plan_rounds(const struct sim *s, uint32_t job, struct transit_move *
 			break;
 		before = seconds;
 	}
-	m->downtime = c->move_fixed + (m->memory - copyable + left) / c->move_bandwidth;
+	m->downtime = c->move_fixed + (m->memory - copyable + left) / bandwidth;
 }
 
 void run_move(struct sim *s, uint32_t node, const struct sim_move *m)

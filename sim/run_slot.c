@@ -123,11 +123,12 @@ static void sample_node(struct sim *s, uint32_t node)
 
 void run_decide(struct sim *s, uint32_t node)
 {
+	const uint32_t most = s->policy->moves_at_once ? s->policy->moves_at_once(s, node) : 1;
 	struct sim_move m;
 
-	if (!s->policy->decide || s->outgoing[node] || !s->c.nodes[node].count)
+	if (!s->policy->decide || !s->c.nodes[node].count)
 		return;
-	if (s->policy->decide(s, node, &m))
+	for (uint32_t n = s->outgoing[node]; n < most && s->policy->decide(s, node, &m); n++)
 		run_move(s, node, &m);
 }
 

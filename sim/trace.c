@@ -53,9 +53,14 @@ static int make_nodes(struct trace *t, const struct sim_conf *c)
 		t->nodes[i].cpus = ceil(c->cpus.low) + floor(span * random_unit(&r));
 		if (c->cpus.low == c->cpus.high)
 			t->nodes[i].cpus = c->cpus.low;
+		if (c->threads > 1)
+			t->nodes[i].cpus -= fmod(t->nodes[i].cpus, c->threads);
+		t->nodes[i].cores = t->nodes[i].cpus / c->threads;
 		t->nodes[i].speed = draw_uniform(&r, c->speed);
 		t->nodes[i].memory = floor(draw_log(&r, c->memory));
-		t->capacity += t->nodes[i].cpus * t->nodes[i].speed;
+		t->capacity += (t->nodes[i].cores +
+				(t->nodes[i].cpus - t->nodes[i].cores) * c->thread_gain) *
+			       t->nodes[i].speed;
 		t->fastest = fmax(t->fastest, t->nodes[i].speed * fmin(t->nodes[i].cpus, 1));
 	}
 	return 0;

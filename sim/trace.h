@@ -10,6 +10,7 @@
 
 struct trace_node {
 	double cpus, speed, memory; /* count; relative to the standard CPU; MiB */
+	double cores;               /* among the CPUs */
 };
 
 struct trace_job {

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "common/array.h"
+#include "common/config/settings.h"
 #include "sim/run.h"
 
 bool sim_is_reachable(const struct sim *s, uint32_t a, uint32_t b)
@@ -26,10 +27,14 @@ void sim_self_facts(const struct sim *s, uint32_t node, struct node_facts *ret)
 {
 	const struct sim_node *n = &s->c.nodes[node];
 	double free = fmax(n->memory - n->memory_used - n->memory_reserved, 0);
+	const double guests_max =
+		s->conf->guests < 0 ? conf_default_guests((uint32_t)n->cpus) : s->conf->guests;
 
 	*ret = (struct node_facts){
 		.node = node_number(node),
+		.flags = n->guests + n->incoming >= guests_max ? NODE_NO_GUESTS | NODE_FULL : 0,
 		.cpus = (uint32_t)(n->cpus * 1000),
+		.cores = (uint32_t)(n->cores * 1000),
 		.speed = (uint32_t)(n->speed * SPEED_STANDARD),
 		.runnable = n->views.leaving,
 		.mem_total = (uint32_t)n->memory,

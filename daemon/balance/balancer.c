@@ -176,7 +176,7 @@ static void balancer_decide(struct mosixd *d)
 
 	if (d->stopping || balancer_view(d, &v) < 0 || !v.job_count || !v.node_count)
 		return;
-	for (size_t n = expire_asked(d); n < (v.in_parallel ? BALANCE_MOVES_MAX : 1); n++) {
+	for (size_t n = expire_asked(d); n < balance_moves_at_once(v.self, v.in_parallel); n++) {
 		struct copy *c;
 
 		if (!balance_decide(d->balancer->policy, &v, &dec))

@@ -258,11 +258,12 @@ static void bring_one(struct job *j)
 
 static bool can_overlap(const struct job *j, unsigned int count, uint64_t bytes)
 {
+	const struct balance *policy = j->d->balancer->policy;
 	struct node_facts source;
 
-	return balance_can_overlap(sample_facts(j->d), count, mib(bytes)) &&
+	return balance_can_overlap(policy, sample_facts(j->d), count, mib(bytes)) &&
 	       (!balancer_node_facts(nodes_find(j->d, j->copy.node), &source) ||
-		balance_can_overlap(&source, count, mib(bytes)));
+		balance_can_overlap(policy, &source, count, mib(bytes)));
 }
 
 static void bring_next_jobs(struct mosixd *d, struct evacuation *w)

@@ -181,6 +181,7 @@ static bool facts_from_load_or_gossip(const struct node *n, struct node_facts *r
 		.node = n->number,
 		.flags = l->flags,
 		.cpus = l->cpus,
+		.cores = l->cores,
 		.speed = l->speed,
 		.runnable = l->runnable,
 		.mem_total = (uint32_t)(l->memory_total >> 20),

@@ -21,6 +21,8 @@ void load_from_facts(const struct node_facts *f, Mosix__Load *ret)
 	ret->guests = f->guests;
 	ret->jobs = f->jobs;
 	ret->cpus = f->cpus;
+	ret->has_cores = node_cores(f) < f->cpus;
+	ret->cores = f->cores;
 	ret->speed = f->speed;
 	ret->runnable = f->runnable;
 	ret->memory_total = (uint64_t)f->mem_total << 20;
@@ -77,6 +79,8 @@ void load_copy(Mosix__Load *to, const Mosix__Load *from)
 	to->guests = from->guests;
 	to->jobs = from->jobs;
 	to->cpus = from->cpus;
+	to->has_cores = from->has_cores;
+	to->cores = from->cores;
 	to->speed = from->speed;
 	to->runnable = from->runnable;
 	to->memory_total = from->memory_total;

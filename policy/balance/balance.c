@@ -6,6 +6,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "common/array.h"
 #include "policy/balance/balance_priv.h"
 
 void balance_config_init(struct balance_config *c, uint32_t self)
@@ -26,18 +27,22 @@ struct balance *balance_new(const struct balance_config *c, uint64_t seed, struc
 		return NULL;
 	b->borrowed = with != NULL;
 	b->survey = with ? with->survey : calloc(1, sizeof(*b->survey));
-	if (!b->survey)
+	if (!b->survey || ARRAY_RESERVE(b->debits, b->debit_capacity, 1) < 0)
 		return balance_free(b);
 	b->config = *c;
 	b->move_cost = (struct move_cost){.fixed_ms = 150, .per_mib_ms = 2};
+	b->large_moves = 1;
 	random_seed(&b->random, seed);
 	return b;
 }
 
 struct balance *balance_free(struct balance *b)
 {
-	if (b && !b->borrowed)
+	if (!b)
+		return NULL;
+	if (!b->borrowed)
 		free(b->survey);
+	free(b->debits);
 	free(b);
 	return NULL;
 }
@@ -82,7 +87,7 @@ static bool decide_move(struct balance *b, const struct balance_view *v,
 		return false;
 	}
 	if (b->pending_count) {
-		if (v->in_parallel && decide_further(b, v, moving_mib, ret))
+		if (decide_further(b, v, moving_mib, ret))
 			return true;
 		ret->reason = BALANCE_STAYS_BUSY;
 		return false;

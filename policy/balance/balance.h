@@ -9,14 +9,14 @@
  *
  * balance.c has the set-up, balance_decide() and balance_explain(). placement.c places and accepts
  * jobs and has balance_claim() and balance_exported(). history.c records what has happened, leave.c
- * has balance_why_stays(), and reasons.c names the reasons.
+ * has balance_why_stays(), overlap.c limits the moves at a time, and reasons.c names the reasons.
  *
  * The caller follows these rules:
  *
  * - Call balance_decide() once a second, after the samples, and as soon as a move has ended
  *   (balance_moved(), balance_refused()): a second move may follow within the same second. The
- *   balancer decides nothing else while the chosen job is JOB_MOVING, unless the view says
- *   @in_parallel.
+ *   balancer may decide further moves meanwhile: call it again until it returns false, or until
+ *   balance_moves_at_once() moves are under way.
  * - Before a job starts on another node or moves there, ask that node. It calls balance_accept()
  *   with @claimed set to load_there, or to balance_claim() for a start. If it refuses, call
  *   balance_refused() here and retry: balance_place() at once (up to PLACE_TRIES times, then the
@@ -156,10 +156,13 @@ struct balance_decision {
  */
 bool balance_decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 
-#define BALANCE_MOVES_MAX 8u
+#define BALANCE_MOVES_MAX 16u
 
-/* Returns true if @n has the CPUs and memory to be one end of @count moves of @mib in all. */
-bool balance_can_overlap(const struct node_facts *n, size_t count, uint64_t mib);
+/* Returns how many moves may leave @self at a time, at most. @in_parallel is as in the view. */
+uint32_t balance_moves_at_once(const struct node_facts *self, bool in_parallel);
+/* Returns true if @n has the CPUs, memory and network to be one end of @count moves of @mib. */
+bool balance_can_overlap(const struct balance *b, const struct node_facts *n, size_t count,
+			 uint64_t mib);
 
 /*
  * Decides that @j moves to node @to for a waiting job, and debits that node. Returns false if

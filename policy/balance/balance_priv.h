@@ -11,10 +11,10 @@
 #include "policy/random.h"
 
 enum {
-	TARGETS_MAX = 80, /* nodes per decision; a random subset if there are more */
-	DEBITS_MAX = 256,
+	TARGETS_MAX = 80,  /* nodes per decision; a random subset if there are more */
+	DEBITS_MAX = 8192, /* one home may fill all CPUs of a cluster at once */
 	REFUSALS_MAX = 128,
-	LEFT_MAX = 8,
+	LEFT_MAX = 4 * BALANCE_MOVES_MAX, /* moves that end within a sample */
 	HEARD_MAX = 32,
 
 	SAMPLE_MS = 1000,  /* time between two samples of a node */
@@ -104,9 +104,11 @@ struct balance {
 	struct balance_config config;
 	struct random random;
 	struct move_cost move_cost;
+	uint32_t large_moves; /* that the network seems to carry at a time; at least 1 */
+	struct debit *debits; /* never NULL */
+	size_t debit_capacity;
 	struct debit pending[BALANCE_MOVES_MAX]; /* the moves that were decided */
 	struct left left[LEFT_MAX];
-	struct debit debits[DEBITS_MAX];
 	struct heard heard[HEARD_MAX];
 	struct refusal refusals[REFUSALS_MAX];
 };
@@ -188,14 +190,19 @@ struct target here_without(struct survey *s, const struct job_facts *j);
 /* Returns the cost that this node saves if @j leaves. */
 double here_cost(struct survey *s, const struct job_facts *j);
 
+/* overlap.c: several moves at a time */
+
+/* Adds a move to the pending ones, whose jobs have @moving_mib. Returns true if @ret names one. */
+bool decide_further(struct balance *b, const struct balance_view *v, uint64_t moving_mib,
+		    struct balance_decision *ret);
+/* Learns from a successful move how many large ones may overlap. */
+void overlap_learn(struct balance *b, uint32_t took_ms, uint32_t memory_mib);
+
 /* leave.c, memory_shortage.c, cheaper_node.c: decide_*() return true if @ret names a move. */
 
 bool leave_is_drained(const struct balance_view *v);
 bool decide_drain(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 bool decide_owner(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
-/* Adds a move to the pending ones, whose jobs have @moving_mib. */
-bool decide_further(struct balance *b, const struct balance_view *v, uint64_t moving_mib,
-		    struct balance_decision *ret);
 bool decide_memory(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 bool decide_load(struct balance *b, const struct balance_view *v, struct balance_decision *ret);
 /* Explains a job that must leave, as if it were first in line. Returns false if it may stay. */

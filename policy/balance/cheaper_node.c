@@ -13,6 +13,9 @@
  *
  *	min(age, mean age of the others) > PATIENCE · T_mig / gain^2.
  *
+ * On a large node, a few tasks too many hardly change the mean time, yet each of them wastes as
+ *much as on a small one. So a move to a free core counts the gain of the tasks that share a core.
+ *
  * T_mig is the time in which the job stands still, which depends on what it writes. Its size only
  * delays the gain, so the job merely has to be likely to outlive the copying.
  */
@@ -128,6 +131,18 @@ static double age_for_gain(double pays_ms, double gain)
 	return gain > GAIN_LEAST ? pays_ms / (gain * gain) : UINT32_MAX;
 }
 
+/* Returns the time of @j on @here that a move to @to can improve on. */
+static double time_to_beat(struct survey *s, const struct job_facts *j, const struct target *here,
+			   const struct target *to)
+{
+	const double tasks = j->demand / 1000.0, time = target_time(s, here, j);
+
+	if (to->cost.tasks + tasks > to->cost.cores || node_is_faster(here->facts, to->facts))
+		return time;
+	return time + fmin(tasks, 1) * (cost_time_of_surplus(&here->cost, tasks) -
+					cost_time(&here->cost, tasks));
+}
+
 static uint32_t age_needed(struct survey *s, const struct job_facts *j,
 			   const struct balance_decision *d, const struct target *to)
 {
@@ -143,7 +158,7 @@ static uint32_t age_needed(struct survey *s, const struct job_facts *j,
 			fmin(here.cost.tasks, tasks_after(s, j, j->age_ms) - j->demand / 1000.0);
 	here.cost.tasks = fmax(0, here.cost.tasks);
 	age = age_for_gain(d->downtime_ms * patience_for(s, j),
-			   1 - there / target_time(s, &here, j));
+			   1 - there / time_to_beat(s, j, &here, to));
 	/* The other jobs must be old enough, too. Express that as an age of this job. */
 	if (lasts < j->age_ms)
 		age *= j->age_ms / fmax(lasts, 1);
@@ -263,7 +278,7 @@ bool decide_load(struct balance *b, const struct balance_view *v, struct balance
 		struct balance_decision d = {0};
 		struct pick p;
 
-		if (!can_move_for_load(b, v, j))
+		if (!can_move_for_load(b, v, j) || history_is_pending(b, j->job))
 			continue;
 		discount_short_jobs(b, j);
 		p = pick_target(b, &b->random, j, PICK_LOAD,

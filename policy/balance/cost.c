@@ -6,6 +6,8 @@
 
 /* Above this multiple of the longest known time, the price continues as a straight line. */
 #define STRAIGHT 2.0
+/* See cost_time_of_surplus(). With more, one task too many would seem to cost nearly nothing. */
+#define SHARING_CORES 4.0
 
 void cost_scale_init(struct cost_scale *s, uint32_t n, double harm)
 {
@@ -26,6 +28,8 @@ void cost_node_init(struct cost_node *c, const struct node_facts *n, double task
 
 	*c = (struct cost_node){
 		.per_cpu = 1000.0 / (n->cpus ? n->cpus : 1),
+		.cores = (n->cpus ? node_cores(n) : 1) / 1000.0,
+		.threads = (n->cpus - node_cores(n)) / 1000.0,
 		.pace = (double)SPEED_STANDARD / (n->speed ? n->speed : 1),
 		.tasks = tasks > 0 ? tasks / 1000.0 : 0,
 		.used = n->mem_total - free,
@@ -83,9 +87,23 @@ static double memory_factor(const struct cost_scale *s, const struct cost_node *
 
 double cost_time(const struct cost_node *n, double more)
 {
-	double crowd = (n->tasks + more) * n->per_cpu;
+	const double tasks = n->tasks + more;
 
-	return crowd > 1 ? crowd * n->pace : n->pace;
+	if (tasks <= n->cores)
+		return n->pace;
+	return n->pace * tasks / (n->cores + COST_THREAD_GAIN * fmin(tasks - n->cores, n->threads));
+}
+
+double cost_time_of_surplus(const struct cost_node *n, double more)
+{
+	struct cost_node part = *n;
+
+	if (n->cores <= SHARING_CORES)
+		return cost_time(n, more);
+	part.cores = SHARING_CORES;
+	part.threads = n->threads * SHARING_CORES / n->cores;
+	part.tasks = SHARING_CORES + fmin(n->tasks + more - n->cores, SHARING_CORES);
+	return fmax(cost_time(&part, 0), cost_time(n, more));
 }
 
 double cost_files(const struct cost_job *c, const struct job_facts *j, uint32_t node)

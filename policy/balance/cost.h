@@ -9,6 +9,9 @@
  *
  *	time = max(1, tasks / CPUs) / speed · (1 + price(memory used / usable))
  *
+ * Each core counts as a CPU there. A further hyperthread counts as COST_THREAD_GAIN of one, and
+ *only if it has a task, so all cores of equal nodes fill before any hyperthread.
+ *
  * An idle slow node with many CPUs thus costs more than an idle fast one with a single CPU, which a
  * load index does not show. The cost of a node is the sum over its tasks of
  *
@@ -32,6 +35,8 @@
 /* Weights of the delay that a new job, or one that has run for a while, causes to other tasks. */
 #define COST_HARM_NEW 1.0
 #define COST_HARM_OLD 3.0
+/* What a second busy hyperthread is assumed to add to the work of its core. */
+#define COST_THREAD_GAIN 0.25
 
 enum {
 	COST_BASE_LEAST = 32,
@@ -55,6 +60,8 @@ struct cost_scale {
 /* The inputs of a node's cost, including its debits. */
 struct cost_node {
 	double per_cpu; /* 1 / CPUs */
+	double cores;   /* among the CPUs */
+	double threads; /* the other CPUs */
 	double pace;    /* 1 / speed of one CPU; 1 = standard */
 	double tasks;   /* without those of the job being priced */
 	double used;    /* MiB, without the job being priced */
@@ -95,6 +102,8 @@ double cost_slope(const struct cost_scale *s, double price);
 
 /* Returns the time of a task on @n with @more tasks added, ignoring memory. */
 double cost_time(const struct cost_node *n, double more);
+/* Like cost_time(), but for the tasks that share a core if the others each have their own. */
+double cost_time_of_surplus(const struct cost_node *n, double more);
 /* Returns the time that @j loses on @node because of files that are elsewhere. */
 double cost_files(const struct cost_job *c, const struct job_facts *j, uint32_t node);
 

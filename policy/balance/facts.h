@@ -21,6 +21,7 @@ enum node_flag {
 	NODE_MEMORY_LOW = 1 << 4, /* below its own memory threshold */
 	NODE_NO_BALANCE = 1 << 5, /* balance off */
 	NODE_FULL = 1 << 6,       /* has reached its limit of guests */
+	/* Gossip uses bits 12 to 15 for node_facts.cores. */
 	/* No node reports this; a home sets it for its queue. */
 	NODE_LESSER_CPU = 1 << 16, /* may lack instructions of that home */
 };
@@ -29,6 +30,7 @@ struct node_facts {
 	uint32_t node;         /* number */
 	uint32_t flags;        /* enum node_flag */
 	uint32_t cpus;         /* usable CPUs in 1/1000, by affinity and quota */
+	uint32_t cores;        /* those of them that are no further hyperthread; 0 = all */
 	uint32_t speed;        /* of one CPU, relative to SPEED_STANDARD */
 	uint32_t runnable;     /* runnable tasks in 1/1000; load.h describes the views */
 	uint32_t mem_total;    /* usable MiB */
@@ -39,6 +41,12 @@ struct node_facts {
 	uint32_t cpu_class; /* hash of the CPU's features; equal hash, equal features */
 	uint32_t age_ms;    /* time since the node reported these facts */
 };
+
+/* Returns the tasks, in 1/1000, that can each have a core of @n. */
+static inline uint32_t node_cores(const struct node_facts *n)
+{
+	return n->cores && n->cores < n->cpus ? n->cores : n->cpus;
+}
 
 enum job_flag {
 	JOB_LOCKED = 1 << 0,    /* locked by its user: moves only on request */

@@ -5,16 +5,19 @@
  */
 #include <math.h>
 
+#include "common/array.h"
 #include "policy/balance/balance_priv.h"
 
 /* Returns a free entry, or the oldest one if the table is full. */
 static struct debit *new_debit(struct balance *b)
 {
-	struct debit *first = &b->debits[0];
+	struct debit *first;
 
-	if (b->debit_count < DEBITS_MAX)
+	if (b->debit_count < DEBITS_MAX &&
+	    ARRAY_RESERVE(b->debits, b->debit_capacity, b->debit_count + 1) == 0)
 		return &b->debits[b->debit_count++];
-	for (size_t i = 1; i < DEBITS_MAX; i++)
+	first = &b->debits[0];
+	for (size_t i = 1; i < b->debit_count; i++)
 		if (b->debits[i].made_ms < first->made_ms)
 			first = &b->debits[i];
 	return first;
@@ -223,6 +226,7 @@ void balance_learn(struct balance *b, uint32_t took_ms, uint32_t memory_mib)
 
 	m->fixed_ms = fmin(fmax(m->fixed_ms + step, 5), 20000);
 	m->per_mib_ms = fmin(fmax(m->per_mib_ms + step * scaled / 100, 0.05), 200);
+	overlap_learn(b, took_ms, memory_mib);
 }
 
 void balance_moved(struct balance *b, int64_t now_ms, uint64_t job, uint32_t node, bool ok,

@@ -10,9 +10,6 @@
 
 /* Guests stay while the owner's own work is below this many 1/1000 tasks. */
 #define OWNER_WORK 200.0
-#define MOVE_MIB 24u /* what the worker and criu take at either end */
-/* Larger moves fill the link alone. Sharing it would only stop each job for longer. */
-#define OVERLAP_MIB_MAX 1024u
 
 /* Like pick_why(), but a home may use its memory reserve to take its own job back. */
 static enum balance_why why_not_home(struct balance *b, const struct target *t,
@@ -111,34 +108,6 @@ bool decide_owner(struct balance *b, const struct balance_view *v, struct balanc
 		return true;
 	ret->reason = BALANCE_NOTHING;
 	return false;
-}
-
-/* Either end may hold a job's images beside the job, and the other programs need memory too. */
-bool balance_can_overlap(const struct node_facts *n, size_t count, uint64_t mib)
-{
-	return count <= BALANCE_MOVES_MAX && count <= 2 + n->cpus / 1000 &&
-	       mib <= OVERLAP_MIB_MAX && !(n->flags & NODE_MEMORY_LOW) &&
-	       2 * (mib + count * MOVE_MIB) <= n->mem_free;
-}
-
-bool decide_further(struct balance *b, const struct balance_view *v, uint64_t moving_mib,
-		    struct balance_decision *ret)
-{
-	const size_t count = b->pending_count + 1;
-	struct balance_decision d = *ret;
-
-	if (!balance_can_overlap(v->self, count, moving_mib))
-		return false;
-	survey_make(b, v, SURVEY_LEAVING);
-	if (!(leave_is_drained(v) ? decide_drain : decide_owner)(b, v, &d) ||
-	    !balance_can_overlap(v->self, count, moving_mib + d.memory))
-		return false;
-	for (size_t i = 0; i < v->node_count; i++)
-		if (v->nodes[i].node == d.to &&
-		    !balance_can_overlap(&v->nodes[i], count, moving_mib + d.memory))
-			return false;
-	*ret = d;
-	return true;
 }
 
 /* Returns true if @r pins the job, as opposed to saying that no other node is better. */

@@ -97,6 +97,17 @@ static void place_somewhere(struct balance *b, const struct job_facts *j, bool a
 		place_at(b, j, best, BALANCE_ONLY, ret);
 }
 
+/* A threshold below a standard load is meant for a home that has room, not for its hyperthreads. */
+static bool is_below_threshold(const struct balance *b, const struct target *here)
+{
+	const uint32_t threshold = b->config.home_threshold;
+
+	if (threshold < LOAD_STANDARD && here->cost.threads > 0 &&
+	    here->cost.tasks + 1 - SLACK > here->cost.cores)
+		return false;
+	return target_load(here) < threshold;
+}
+
 void balance_place(struct balance *b, const struct balance_view *v, const struct place_request *rq,
 		   struct balance_decision *ret)
 {
@@ -115,7 +126,7 @@ void balance_place(struct balance *b, const struct balance_view *v, const struct
 		.load_here = target_load(&s->here),
 	};
 	at_home = rq->any_home && pick_allows(b, &s->here, &j, PICK_PLACE);
-	if (at_home && !rq->best && ret->load_here < b->config.home_threshold) {
+	if (at_home && !rq->best && is_below_threshold(b, &s->here)) {
 		place_at(b, &j, &s->here, BALANCE_HOME, ret);
 		return;
 	}
@@ -152,21 +163,41 @@ uint32_t balance_exported(struct balance *b, const struct balance_view *v, uint3
 	return (uint32_t)fmax(0, tasks);
 }
 
+/*
+ * Returns true if a sender that has @claimed a load expected room for @tasks among the first @cpus
+ * of @t, and there is none. On a large node, near_load alone would let dozens of such jobs in.
+ */
+static bool lacks_expected_room(const struct target *t, double tasks, double cpus, uint32_t claimed)
+{
+	const double last_free = LOAD_STANDARD * (cpus - tasks) * t->cost.per_cpu * t->cost.pace;
+
+	return claimed < last_free && t->cost.tasks + tasks * (1 - SLACK) > cpus &&
+	       target_load(t) > claimed;
+}
+
+static bool is_busier_than_claimed(const struct balance *b, const struct target *t, double tasks,
+				   uint32_t claimed)
+{
+	const double more = LOAD_STANDARD * tasks * t->cost.per_cpu * t->cost.pace;
+
+	if (t->cost.tasks + tasks <= t->cost.cores)
+		return false;
+	return target_load(t) > claimed + fmax(b->config.near_load, more * SLACK) ||
+	       lacks_expected_room(t, tasks, t->cost.cores, claimed) ||
+	       lacks_expected_room(t, tasks, t->cost.cores + t->cost.threads, claimed);
+}
+
 bool balance_accept(struct balance *b, const struct balance_view *v, const struct job_facts *j,
 		    uint32_t claimed)
 {
 	struct balance_view alone;
 	const struct target *here = survey_alone(b, v, &alone);
-	double load, more, tasks = j->demand / 1000.0;
 	bool fresh = j->age_ms == 0;
 
 	if (!pick_allows(b, here, j, fresh ? PICK_PLACE : PICK_LEAVE))
 		return false;
-	load = target_load(here);
-	more = LOAD_STANDARD * tasks * here->cost.per_cpu * here->cost.pace;
 	if ((fresh || j->demand >= IDLE_DEMAND) &&
-	    (here->cost.tasks + tasks) * here->cost.per_cpu > 1 &&
-	    load > claimed + fmax(b->config.near_load, more * SLACK))
+	    is_busier_than_claimed(b, here, j->demand / 1000.0, claimed))
 		return false;
 	history_debit(b, v->now_ms, j, v->self->node, fresh ? 0 : history_move_ms(b, j));
 	return true;

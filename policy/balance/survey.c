@@ -95,6 +95,9 @@ void survey_note_sample(struct balance *b, const struct balance_view *v)
 	}
 	coming_here(b, v, &coming, &memory);
 	history_sum_left(b, v->now_ms, &left, &memory);
+	/* Otherwise the jobs that are leaving would drive further ones away. */
+	for (size_t i = 0; i < b->pending_count; i++)
+		left += b->pending[i].tasks;
 	others = fmax(0, v->self->runnable - tasks_of_jobs(b, v) - coming - left);
 	b->others[1] = b->others_ms ? b->others[0] : others;
 	b->others[0] = others;

@@ -8,6 +8,13 @@
 #include "common/pack.h"
 
 #define AGE_UNIT_MS 20u
+/*
+ * An entry cannot grow, because older nodes would drop its datagram. They pass unknown flags on, so
+ * the top four say how many sixteenths of the CPUs are further hyperthreads.
+ */
+#define THREADS_SHIFT 12
+#define THREADS_PARTS 16u
+#define FLAGS_MASK ((1u << THREADS_SHIFT) - 1)
 
 /* Writes the highest number of @bytes (at most 4) if @v is higher. */
 static void pack_clamped(struct packer *p, uint64_t v, unsigned int bytes)
@@ -17,12 +24,21 @@ static void pack_clamped(struct packer *p, uint64_t v, unsigned int bytes)
 
 /* ------------------------------------------------------------------ parts */
 
+static uint32_t thread_parts(const struct node_facts *f)
+{
+	const uint64_t threads = f->cpus - node_cores(f);
+
+	if (f->cpus < 1000)
+		return 0;
+	return (uint32_t)MIN((threads * THREADS_PARTS + f->cpus / 2) / f->cpus, THREADS_PARTS - 1);
+}
+
 static void put_entry(struct packer *p, const struct gossip_entry *e)
 {
 	const struct node_facts *f = &e->facts;
 
 	pack_clamped(p, f->node, 2);
-	pack_clamped(p, f->flags, 2);
+	pack_clamped(p, (f->flags & FLAGS_MASK) | thread_parts(f) << THREADS_SHIFT, 2);
 	pack_clamped(p, f->cpus, 3);
 	pack_clamped(p, f->speed, 3);
 	pack_clamped(p, f->runnable, 3);
@@ -37,13 +53,17 @@ static void put_entry(struct packer *p, const struct gossip_entry *e)
 	pack_clamped(p, e->seq, 4);
 }
 
-static void get_entry(struct unpacker *in, struct gossip_entry *e)
+static int get_entry(struct unpacker *in, struct gossip_entry *e)
 {
 	struct node_facts *f = &e->facts;
+	uint32_t parts;
 
 	f->node = unpack_u16(in);
 	f->flags = unpack_u16(in);
+	parts = f->flags >> THREADS_SHIFT;
+	f->flags &= FLAGS_MASK;
 	f->cpus = (uint32_t)unpack_uint(in, 3);
+	f->cores = parts ? f->cpus * (THREADS_PARTS - parts) / THREADS_PARTS : 0;
 	f->speed = (uint32_t)unpack_uint(in, 3);
 	f->runnable = (uint32_t)unpack_uint(in, 3);
 	f->mem_total = unpack_u32(in);
@@ -55,6 +75,7 @@ static void get_entry(struct unpacker *in, struct gossip_entry *e)
 	f->age_ms = unpack_u16(in) * AGE_UNIT_MS;
 	e->incarnation = unpack_u32(in);
 	e->seq = unpack_u32(in);
+	return f->node == 0 || parts != thread_parts(f) ? -EPROTO : 0;
 }
 
 static void put_update(struct packer *p, const struct gossip_update *u)
@@ -128,11 +149,9 @@ int gossip_unpack(const uint8_t *buf, size_t len, struct gossip_unpacked *ret)
 
 	if (len < GOSSIP_WIRE_HEAD || get_head(&in, &ret->dg) < 0 || gossip_size(&ret->dg) != len)
 		return -EPROTO;
-	for (uint32_t i = 0; i < ret->dg.entry_count; i++) {
-		get_entry(&in, &ret->entries[i]);
-		if (ret->entries[i].facts.node == 0)
+	for (uint32_t i = 0; i < ret->dg.entry_count; i++)
+		if (get_entry(&in, &ret->entries[i]) < 0)
 			return -EPROTO;
-	}
 	for (uint32_t i = 0; i < ret->dg.update_count; i++)
 		if (get_update(&in, &ret->updates[i]) < 0)
 			return -EPROTO;

@@ -109,6 +109,14 @@ static bool ours_decide(struct sim *s, uint32_t node, struct sim_move *ret)
 	return true;
 }
 
+static uint32_t ours_moves_at_once(struct sim *s, uint32_t node)
+{
+	struct node_facts self;
+
+	sim_self_facts(s, node, &self);
+	return balance_moves_at_once(&self, false);
+}
+
 /* Lets the target decide with its current numbers. */
 static bool ours_accept(struct sim *s, uint32_t node, uint32_t job, uint32_t claimed)
 {
@@ -183,6 +191,7 @@ const struct sim_policy policy_ours = {
 	.reported_tasks = ours_tells,
 	.place = ours_place,
 	.decide = ours_decide,
+	.moves_at_once = ours_moves_at_once,
 	.accept = ours_accept,
 	.refused = ours_refused,
 	.moved = ours_moved,

@@ -41,6 +41,8 @@ struct sim_policy {
 	uint32_t (*place)(struct sim *s, uint32_t home, uint32_t job);
 	/* Called once a second. Returns false if no job moves. */
 	bool (*decide)(struct sim *s, uint32_t node, struct sim_move *ret);
+	/* Returns how many jobs may leave @node at a time. NULL means one. */
+	uint32_t (*moves_at_once)(struct sim *s, uint32_t node);
 	bool (*accept)(struct sim *s, uint32_t node, uint32_t job, uint32_t claimed);
 	void (*refused)(struct sim *s, uint32_t node, uint32_t job, uint32_t to);
 	void (*moved)(struct sim *s, uint32_t node, uint32_t job, uint32_t to, bool ok,

@@ -413,6 +413,7 @@ static void test_wire(void **state)
 		.facts = {.node = 65535,
 			  .flags = NODE_DRAINING,
 			  .cpus = 64000,
+			  .cores = 32000,
 			  .speed = 23456,
 			  .runnable = UINT32_MAX,
 			  .mem_total = 1u << 30,
@@ -441,6 +442,8 @@ static void test_wire(void **state)
 	assert_int_equal(u.dg.probe, 6);
 	assert_int_equal(u.dg.target, 7);
 	assert_int_equal(u.entries[0].facts.runnable, (1 << 24) - 1);
+	assert_int_equal(u.entries[0].facts.flags, NODE_DRAINING);
+	assert_int_equal(u.entries[0].facts.cores, 32000);
 	assert_int_equal(u.entries[0].facts.age_ms, 1220);
 	assert_int_equal(u.entries[0].facts.cpu_class, 0xdeadbeef);
 	assert_int_equal(u.entries[0].facts.mem_total, 1u << 30);

@@ -237,12 +237,64 @@ static unsigned int count_overlap(uint32_t cpus, uint32_t mib, uint32_t free_her
 
 static void test_overlap(void **state)
 {
-	assert_int_equal(count_overlap(64, 1, 4000, 4000), BALANCE_MOVES_MAX);
+	assert_int_equal(count_overlap(64, 1, 4000, 4000), 8);
+	assert_int_equal(count_overlap(256, 1, 4000, 4000), BALANCE_MOVES_MAX);
 	assert_int_equal(count_overlap(1, 1, 4000, 4000), 3);
 	assert_int_equal(count_overlap(64, 600, 4000, 4000), 1);
 	assert_int_equal(count_overlap(64, 100, 600, 4000), 2);
 	assert_int_equal(count_overlap(64, 100, 4000, 600), 2);
 	assert_int_equal(count_overlap(64, 100, 10, 4000), 1);
+}
+
+static void test_large_moves_overlap_on_a_fast_network(void **state)
+{
+	struct world w;
+
+	world_init(&w, 1, 0);
+	w.self.cpus = 64000;
+	w.self.mem_free = 500000;
+	assert_false(balance_can_overlap(w.balance, &w.self, 2, 20000));
+	for (int i = 0; i < 20; i++)
+		balance_learn(w.balance, 10000, 10000);
+	assert_true(balance_can_overlap(w.balance, &w.self, 5, 50000));
+	assert_false(balance_can_overlap(w.balance, &w.self, 6, 60000));
+	for (int i = 0; i < 4; i++)
+		balance_learn(w.balance, 90000, 10000);
+	assert_false(balance_can_overlap(w.balance, &w.self, 2, 20000));
+	world_done(&w);
+}
+
+/* The node sends off exactly its surplus, although samples still show the jobs that are leaving. */
+static void test_large_node_sheds_in_parallel(void **state)
+{
+	unsigned int count = 0;
+	struct world w;
+
+	world_init(&w, 8, 34);
+	w.self.cpus = 64000;
+	w.self.cores = 32000;
+	for (size_t i = 0; i < 34; i++)
+		w.jobs[i].age_ms = 3600000;
+	while (world_decide(&w))
+		count++;
+	assert_int_equal(count, 2);
+	world_done(&w);
+}
+
+static void test_moves_for_load_yield_to_memory(void **state)
+{
+	struct world w;
+
+	world_init(&w, 8, 60);
+	w.self.cpus = 32000;
+	assert_true(world_decide(&w));
+	assert_true(world_decide(&w));
+	w.jobs[59].growth = 2000;
+	w.nodes[6].mem_total = w.nodes[6].mem_free = 500000;
+	assert_false(world_decide(&w));
+	w.jobs[59].growth = 0;
+	assert_true(world_decide(&w));
+	world_done(&w);
 }
 
 static void test_busy_node_takes_sleeping_job(void **state)
@@ -287,6 +339,9 @@ int main(void)
 		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_listener),
 		cmocka_unit_test(test_overlap),
+		cmocka_unit_test(test_large_moves_overlap_on_a_fast_network),
+		cmocka_unit_test(test_large_node_sheds_in_parallel),
+		cmocka_unit_test(test_moves_for_load_yield_to_memory),
 		cmocka_unit_test(test_busy_node_takes_sleeping_job),
 		cmocka_unit_test(test_make_room),
 	};

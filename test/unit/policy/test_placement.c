@@ -451,6 +451,21 @@ static void test_exported(void **state)
 	world_done(&w);
 }
 
+/* The sender's news is old: the last of 128 cores has just been taken. */
+static void test_last_core(void **state)
+{
+	struct job_facts j = request(1).job;
+	struct world w;
+
+	world_init(&w, 1, 0);
+	w.self.cpus = 256000;
+	w.self.cores = w.self.runnable = 128000;
+	j.home = 2;
+	assert_false(balance_accept(w.balance, &w.view, &j, 49));
+	assert_true(balance_accept(w.balance, &w.view, &j, 50));
+	world_done(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -471,6 +486,7 @@ int main(void)
 		cmocka_unit_test(test_accept),
 		cmocka_unit_test(test_accept_limits),
 		cmocka_unit_test(test_exported),
+		cmocka_unit_test(test_last_core),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -330,6 +330,47 @@ static void test_faults(void **state)
 	}
 }
 
+/* ------------------------------------------------------------------ large nodes */
+
+/* Runs @count equal jobs from one of 30 nodes, which have 1881 cores with two threads each. */
+static struct result burst_on_servers(const char *count, const char *name, const char *value)
+{
+	struct sim_conf c = scenario("servers", NULL, 1);
+
+	set(&c, "arrivals", count);
+	set(&c, "homes", "1");
+	set(&c, "length", "fixed:20");
+	set(&c, "job-memory", "fixed:64M");
+	set(&c, name, value);
+	return run(&c, &policy_ours);
+}
+
+static void test_cores_fill_first(void **state)
+{
+	struct result r = burst_on_servers("once:1800", "drain", "-1");
+
+	assert_true(r.worst <= 1.01);
+	result_done(&r);
+}
+
+/* With two jobs on each core, they take 1.6 times as long. */
+static void test_all_cpus_fill(void **state)
+{
+	struct result r = burst_on_servers("once:3600", "drain", "-1");
+
+	assert_true(r.worst <= 1.61);
+	assert_true(r.refused < r.jobs / 10);
+	result_done(&r);
+}
+
+static void test_large_node_sheds_jobs(void **state)
+{
+	struct result r = burst_on_servers("once:200", "home-threshold", "100000");
+
+	assert_true(r.moves >= 100);
+	result_done(&r);
+}
+
 /* ------------------------------------------------------------------ gossip */
 
 static struct know_stats gossip(uint32_t nodes, const char *kind, double *ret_formula)
@@ -406,6 +447,9 @@ int main(void)
 		cmocka_unit_test(test_useless),
 		cmocka_unit_test(test_quarters_stay),
 		cmocka_unit_test(test_quarters_spread),
+		cmocka_unit_test(test_cores_fill_first),
+		cmocka_unit_test(test_all_cpus_fill),
+		cmocka_unit_test(test_large_node_sheds_jobs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
