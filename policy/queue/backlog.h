@@ -19,10 +19,11 @@ struct kind {
 	uint32_t count;
 
 	/* The line's notes, which are 0 at first. */
-	uint32_t first_asked; /* 1 + the position of a node, counted from home */
-	uint32_t gatherer;    /* the node that gathers room */
-	uint32_t changes;     /* of the gatherer since the first job became the first */
-	uint32_t gathered_s;  /* since the last of those events */
+	uint32_t first_asked;   /* 1 + the position of a node, counted from home */
+	uint32_t gatherer;      /* the node that gathers room */
+	uint32_t changes;       /* of the gatherer since the first job became the first */
+	uint32_t gathered_s;    /* since the last of those events */
+	int64_t exact_until_ms; /* see is_exact() in line.c */
 };
 
 typedef bool backlog_filter(void *data, const struct kind *k);

@@ -22,6 +22,7 @@
 
 struct ask {
 	struct kind *kind;
+	uint32_t planned; /* jobs for which the node seems to have room */
 	bool reserves;
 };
 
@@ -285,29 +286,37 @@ static bool is_better_start(const struct node *a, const struct node *b)
 	return a->unplanned.cpus < b->unplanned.cpus;
 }
 
-/* Asks nodes that seem to have room now. Returns true if that is enough for all jobs of @k. */
-static bool ask_roomy_nodes(struct line *l, struct kind *k)
+/* Returns the room that the plan has left on @n, without hyperthreads if @wants_cores. */
+static struct space room_left(const struct node *n, bool wants_cores)
+{
+	return space_minus(n->unplanned,
+			   (struct space){wants_cores ? extra_threads(&n->facts) : 0, 0});
+}
+
+/* Asks nodes that seem to have room now for @left jobs of @k. Returns how many find none. */
+static int64_t ask_roomy_nodes(struct line *l, struct kind *k, int64_t left, bool wants_cores)
 {
 	const struct space each = need_space(&k->first.need);
 	struct node **nodes = each.cpus ? l->roomy : l->nodes;
 	const size_t count = each.cpus ? l->roomy_count : l->node_count;
 
-	for (int64_t left = k->count; left > 0;) {
+	while (left > 0) {
 		struct node *best = NULL;
 		int64_t jobs;
 
 		for (size_t i = 0; i < count; i++) {
 			struct node *n = nodes[i];
 
-			if (has_space(n->unplanned, &k->first.need) && n->ask_count < WISHES_MAX &&
+			if (has_space(room_left(n, wants_cores), &k->first.need) &&
+			    (n->ask_count < WISHES_MAX || has_wish_for(n, k)) &&
 			    (!best || is_better_start(n, best)) && is_suitable(l, n, k))
 				best = n;
 		}
 		if (!best)
-			return false;
+			break;
 		jobs = MIN(left, best->unplanned.mib / each.mib);
 		if (each.cpus)
-			jobs = MIN(jobs, best->unplanned.cpus / each.cpus);
+			jobs = MIN(jobs, room_left(best, wants_cores).cpus / each.cpus);
 		best->unplanned.cpus -= jobs * each.cpus;
 		best->unplanned.mib -= jobs * each.mib;
 		/* A node that has our wish and still keeps its room may be keeping it for others.
@@ -315,8 +324,38 @@ static bool ask_roomy_nodes(struct line *l, struct kind *k)
 		if (!best->report.next_job || !find_told(best, k))
 			left -= jobs;
 		ask(best, k, WISHES_MAX);
+		best->asks[best->ask_count - 1].planned += (uint32_t)jobs;
 	}
+	return left;
+}
+
+/* Whole cores fill first. Returns true if the nodes seem to have room for all jobs of @k. */
+static bool ask_for_room(struct line *l, struct kind *k)
+{
+	const int64_t left = ask_roomy_nodes(l, k, k->count, true);
+
+	if (ask_roomy_nodes(l, k, left, false) > 0) {
+		k->exact_until_ms = 0;
+		return false;
+	}
+	if (!k->exact_until_ms)
+		k->exact_until_ms = l->now_ms + HOPE_MS;
 	return true;
+}
+
+/*
+ * A node grants its hyperthreads as readily as its cores. So while there is room for all jobs of @k
+ * and they keep starting, such a node hears only of those that are planned for it.
+ */
+static bool is_exact(const struct line *l, const struct node *n, const struct kind *k)
+{
+	return extra_threads(&n->facts) && k->exact_until_ms && l->now_ms < k->exact_until_ms;
+}
+
+static uint32_t count_to_tell(const struct line *l, const struct node *n, const struct ask *a)
+{
+	return a->planned && is_exact(l, n, a->kind) ? MIN(a->planned, a->kind->count)
+						     : a->kind->count;
 }
 
 /* Asks the same busy nodes in each plan, so that a job starts the moment one of them has room. */
@@ -329,7 +368,8 @@ static void ask_busy_nodes(struct line *l, struct kind *k, uint32_t jobs_ahead)
 	for (size_t i = 0; i < l->node_count && left; i++) {
 		struct node *n = l->nodes[(k->first_asked - 1 + i) % l->node_count];
 
-		if (is_promising(l, n, k) && ask(n, k, WISHES_MAX - GAP_WISHES))
+		if (is_promising(l, n, k) && !is_exact(l, n, k) &&
+		    ask(n, k, WISHES_MAX - GAP_WISHES))
 			left--;
 	}
 }
@@ -446,7 +486,7 @@ static void plan(struct line *l, int64_t now_ms)
 	l->front_count = backlog_front(l->backlog, l->front, users);
 	for (size_t i = 0; i < l->front_count; i++) {
 		struct kind *k = l->front[i];
-		const bool has_room = ask_roomy_nodes(l, k);
+		const bool has_room = ask_for_room(l, k);
 
 		if (!has_room || k->first_asked || now_ms - k->first.since_ms >= HOPE_MS)
 			ask_busy_nodes(l, k, jobs_ahead);
@@ -475,7 +515,7 @@ static bool has_news(const struct line *l, const struct node *n)
 
 		if (!t || t->reserves != n->asks[i].reserves)
 			return true;
-		if (t->count < MIN(k->count, whole_cpus(&n->facts)))
+		if (t->count < MIN(count_to_tell(l, n, &n->asks[i]), whole_cpus(&n->facts)))
 			return true;
 		if (t->job != k->first.job && (t->reserves || is_due))
 			return true;
@@ -495,7 +535,7 @@ static void tell(const struct line *l, struct node *n, struct wish *wishes)
 		*w = (struct wish){
 			.job = k->first.job,
 			.need = k->first.need,
-			.count = k->count,
+			.count = count_to_tell(l, n, &n->asks[i]),
 			.waited_ms = (uint64_t)MAX(0, l->now_ms - k->first.since_ms),
 			.use = backlog_use(k, l->now_ms),
 			.reserves = n->asks[i].reserves,
@@ -534,10 +574,15 @@ uint64_t line_match(struct line *l, int64_t now_ms, uint32_t node, const struct 
 	n->needs_answer = true;
 	l->next_node = 0;
 	for (size_t i = 0; i < l->front_count; i++) {
-		const struct kind *k = l->front[i];
+		struct kind *k = l->front[i];
 
 		if (!is_same_need(&k->first.need, &g->need) || !is_suitable(l, n, k))
 			continue;
+		/* The node's report comes only after its last grant. */
+		if (is_exact(l, n, k)) {
+			n->free = space_minus(n->free, need_space(&g->need));
+			k->exact_until_ms = now_ms + HOPE_MS;
+		}
 		l->missed_until_ms -= MISS_MS;
 		backlog_note_use(l->backlog, now_ms, g->need.uid, USE_OF_START);
 		return k->first.job;

@@ -59,6 +59,12 @@ static inline int64_t whole_cpus(const struct node_facts *n)
 	return ((int64_t)n->cpus + 999) / 1000;
 }
 
+/* Returns the CPUs of @n that are further hyperthreads of a core. */
+static inline int64_t extra_threads(const struct node_facts *n)
+{
+	return (n->cpus - node_cores(n)) / 1000;
+}
+
 /* Returns the CPUs that @tasks (in 1/1000) keep busy. Less than 0.6 of a task is noise. */
 static inline int64_t busy_cpus(int64_t tasks)
 {

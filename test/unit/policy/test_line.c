@@ -240,6 +240,42 @@ static void test_long_line_is_cheap(void **state)
 	}
 }
 
+static void add_jobs_for_three_servers(uint64_t count)
+{
+	for (uint32_t node = 11; node <= 13; node++) {
+		struct node_facts n = world_node(node);
+
+		n.cpus = 32000;
+		n.cores = 16000;
+		assert_int_equal(line_set_node(line, &n), 0);
+	}
+	for (uint64_t job = 1; job <= count; job++)
+		ADD(job, .cpus = 1);
+	flush();
+}
+
+static void test_cores_before_hyperthreads(void **state)
+{
+	add_jobs_for_three_servers(50);
+	assert_int_equal(wishes[11][0].count, 18);
+	assert_int_equal(wishes[12][0].count, 16);
+	assert_int_equal(wishes[13][0].count, 16);
+	for (int i = 0; i < 16; i++)
+		assert_int_not_equal(start(12), 0);
+	flush();
+	assert_int_equal(counts[12], 0);
+}
+
+static void test_hyperthreads_if_cores_do_not_come(void **state)
+{
+	add_jobs_for_three_servers(20);
+	assert_int_equal(counts[13], 0);
+	now_ms += 1000;
+	flush();
+	for (uint32_t node = 11; node <= 13; node++)
+		assert_int_equal(counts[node] ? wishes[node][0].count : 0, 20);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -250,6 +286,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_allowed_nodes, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_gatherer, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_jobs_without_node_block_nothing, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(test_cores_before_hyperthreads, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_hyperthreads_if_cores_do_not_come, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(test_long_line_is_cheap, set_up, tear_down),
 	};
