@@ -28,8 +28,8 @@
 #include "common/err.h"
 
 #define BATCH_LINES_MAX 10000000u
-#define BATCH_AT_ONCE_MAX 1024u
-#define BATCH_ARGC 3 /* sh -c LINE */
+#define BATCH_AT_ONCE_MAX 2048u /* mosixd serves so many deputies of one user */
+#define BATCH_ARGC 3            /* sh -c LINE */
 
 struct batch_opts {
 	const char *file; /* NULL: standard input */

@@ -29,8 +29,9 @@
 #define GUEST_PROGRAM LIBEXECDIR "/mosix-guest"
 /* Delay the refill, so that the job that took the last process gets the CPUs first. */
 #define REFILL_SECONDS 0.02
-/* Further processes start one by one, for the same reason. */
+/* Further processes start one by one, for the same reason; a large node need not wait as long. */
 #define NEXT_SECONDS 0.005
+#define NEXT_CPUS 16
 /* Back off after a process has died by itself or failed to start: the next may too. */
 #define RETRY_SECONDS 1.0
 /* Starts less than BURST_SECONDS apart form a burst. It ends CALM_SECONDS after the last start. */
@@ -65,7 +66,8 @@ struct guest_pool {
 	unsigned int count;       /* number of slots: @burst_count, plus one for each stock */
 	unsigned int burst_count; /* the most that one stock holds: 2 per CPU, plus 2 */
 	struct stock stocks[1 + STOCKS_MAX]; /* the plain one first */
-	bool failing;                        /* the last refill failed, which has been logged */
+	ev_tstamp next_seconds;
+	bool failing; /* the last refill failed, which has been logged */
 	struct ev_timer refill_timer;
 	int mountinfo_fd; /* /proc/self/mountinfo */
 	int changes_fd;   /* epoll on it: the file is always readable, so only edges count */
@@ -251,7 +253,7 @@ static void on_refill(struct ev_loop *loop, struct ev_timer *w, int revents)
 	if (r < 0 && !s->failing)
 		log_warn("Cannot start a spare guest process: %s", strerror(-r));
 	s->failing = r < 0;
-	refill_later(s, s->failing ? RETRY_SECONDS : NEXT_SECONDS);
+	refill_later(s, s->failing ? RETRY_SECONDS : s->next_seconds);
 }
 
 static void on_calm(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -337,6 +339,7 @@ static int make_slots(struct guest_pool *s)
 	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
 
 	s->burst_count = cpus < 1 ? 4 : MIN((unsigned int)cpus * 2 + 2, BURST_MAX);
+	s->next_seconds = NEXT_SECONDS * NEXT_CPUS / (double)MAX(cpus, NEXT_CPUS);
 	s->count = s->burst_count + STOCKS_MAX;
 	s->slots = calloc(s->count, sizeof(*s->slots));
 	if (!s->slots)
