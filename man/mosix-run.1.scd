@@ -17,8 +17,8 @@ until it ends. It relays the descriptors, the terminal, signals and the exit sta
 shell it looks like _PROGRAM_ itself.
 
 The job inherits the arguments, environment, open descriptors, current directory, umask, resource
-limits and nice value. Wherever it runs, it sees the files of its _home_, the node on which it was
-started. A _PROGRAM_ without a slash is searched in *$PATH*.
+limits, nice value and scheduling (see SCHEDULING). Wherever it runs, it sees the files of its
+_home_, the node on which it was started. A _PROGRAM_ without a slash is searched in *$PATH*.
 
 # OPTIONS
 
@@ -377,6 +377,41 @@ $(cat pidfile)* works at home. This does not hold for a detached or restored job
 The job ends with the program. Processes that the program leaves running get one more second. Then
 *mosix-run* has them killed and says so, unless *--wait-all* is given. If the job has got SIGTERM,
 they get that instead, unless they have had it, and ten more seconds, as to write a restart file.
+
+# SCHEDULING
+
+Put *chrt*(1), *ionice*(1) or *taskset*(1) before *mosix-run* or *mosix-batch*(1), as before any
+program. The user is told if the job cannot have what they have set.
+
+[[ *Setting*
+:[ *At home*
+:[ *On other nodes*
+|  *chrt --batch* or *--idle*; *ionice -c 2* or *-c 3*
+:  holds
+:  holds
+|  *chrt --fifo* or *--rr*; *ionice -c 1*
+:  holds
+:  the job has normal priority
+|  *taskset*
+:  holds, within the CPUs that *mosixd*(8) may use
+:  the job has all CPUs
+
+A job that comes home gets its taskset back, and real time for all its threads. Real time is a right
+on one machine, so use *-h* for a job that needs it; under *--spread*, such processes stay at home.
+A job whose *ulimit -r* allows it can ask for real time on any node, and loses that too when it moves
+to a node other than its home. A job never gets *--deadline*, nor real time with *--reset-on-fork*.
+A restored job keeps the *--batch* or *--idle* policy and the I/O class that it was saved with.
+
+Threads that are pinned to CPUs inside the job, as by *OMP_PROC_BIND* or *mosix-run taskset*, get new
+CPUs in each move. Threads that were apart stay apart. They get whole cores to which no other program
+is pinned, as far as there are any, and keep their numbers if those are free. If the node or the
+taskset has too few CPUs, the pins end, and the user is told. MOSIX does not translate the numbers
+that a program uses at its start or after a move.
+
+A move drops all NUMA policies (*numactl*(8), *set_mempolicy*(2), *mbind*(2)), so that Linux can move
+the job's pages to the threads that use them. The user is usually told of the policy of a whole
+process, but not of one for a thread or a range of memory. A job does not inherit the policy of its
+caller. To use one, write *mosix-run -L numactl* ...
 
 # TERMINAL AND JOB CONTROL
 

@@ -112,7 +112,7 @@ A process stays at home if:
 - it has more than 200 sockets or 250 other descriptors, or shares a descriptor above 1023. About 750
   further pipes of its parent do not count, which suffices for a pool of 370 forked workers;
 - as a new program, it has no standard output or error;
-- it has its own namespaces, seccomp filter or set of CPUs, or tight resource limits.
+- it has its own namespaces, seccomp filter or set of CPUs, real-time priority, or tight resource limits.
 
 A child comes home when it maps a file that it or a process on another node has opened for
 writing. The same holds when it uses System V IPC, a named pipe, UDP on localhost or *mosixctl*.

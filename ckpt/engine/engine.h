@@ -43,6 +43,7 @@
 #include "common/err.h"
 #include "common/step_times.h"
 
+struct Mosix__Scheduling;
 struct own_terminals;
 struct sock_fprog;
 
@@ -134,7 +135,8 @@ struct engine_restore {
 	bool was_parked;       /* with @checkpoint: the job still has the same standard output */
 	bool own_network;      /* see struct engine_dump */
 	bool at_home;
-	struct engine_home home; /* if zeroed, the job gets no later mounts */
+	const struct Mosix__Scheduling *scheduling; /* as in the job's spec; may be NULL */
+	struct engine_home home;                    /* if zeroed, the job gets no later mounts */
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;

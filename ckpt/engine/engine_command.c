@@ -9,6 +9,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/preamble.h"
+#include "proto/mosix.pb-c.h"
 
 #define GIVE_UP_MS 500
 
@@ -290,6 +291,13 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_original_runs = m->original_runs = r->original_runs;
 	m->has_placeholder = true;
 	m->placeholder = r->placeholder;
+	if (r->scheduling) {
+		m->has_policy = m->has_priority = m->has_ioprio = m->has_taskset = true;
+		m->policy = r->scheduling->policy;
+		m->priority = r->scheduling->priority;
+		m->ioprio = r->scheduling->ioprio;
+		m->taskset = r->scheduling->taskset;
+	}
 	if (r->tether)
 		m->tether = as_binary_data((const uint8_t *)r->tether->filter,
 					   r->tether->len * sizeof(*r->tether->filter));

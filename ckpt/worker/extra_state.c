@@ -54,12 +54,17 @@ static int restore_last_pid(struct destination *d)
 
 static int save_attributes(const struct saving *v)
 {
-	return attributes_save(v->s->cmd->cgroup, v->extra);
+	return attributes_save(v->s->cmd->cgroup, v->s->cmd->init, v->extra);
+}
+
+static int warn_of_attribute(void *worker, const char *text)
+{
+	return worker_warn(worker, text);
 }
 
 static int restore_attributes(struct destination *d)
 {
-	return d->extra->n_threads ? attributes_restore(d->w->cgroup, d->extra) : 0;
+	return attributes_restore(d->w->cgroup, d->extra, d->cmd, warn_of_attribute, d->w);
 }
 
 static int check_amx(struct source *s)

@@ -114,6 +114,14 @@ static bool has_timer(__itimer_which_t which)
 	return getitimer(which, &timer) < 0 || timerisset(&timer.it_value);
 }
 
+/* True if a job gets this scheduling policy on every node. */
+static bool has_common_policy(void)
+{
+	const int policy = sched_getscheduler(0);
+
+	return policy == SCHED_OTHER || policy == SCHED_BATCH || policy == SCHED_IDLE;
+}
+
 /* These outlast execve(), but a job does not get them. */
 static bool has_own_state(struct err *obstacle)
 {
@@ -124,7 +132,7 @@ static bool has_own_state(struct err *obstacle)
 	if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0 ||
 	    prctl(PR_GET_CHILD_SUBREAPER, &reaps) < 0 || reaps)
 		return err_set(obstacle, true, "inherits children; start it without exec");
-	if (personality(UINT_MAX) != PER_LINUX || sched_getscheduler(0) != SCHED_OTHER)
+	if (personality(UINT_MAX) != PER_LINUX || !has_common_policy())
 		return err_set(obstacle, true,
 			       "has its own personality or scheduling policy; start it without "
 			       "setarch or chrt");

@@ -109,6 +109,7 @@ static void inherit(Mosix__JobSpec *s, const Mosix__JobSpec *from)
 	s->rlimits = from->rlimits;
 	s->n_rlimits = from->n_rlimits;
 	s->nice = from->nice;
+	s->scheduling = from->scheduling;
 	s->job_class = from->job_class;
 	s->has_home_shm = s->home_shm = job_spec_shares_shm(from);
 	/* This would lift the system call filter, and open home's /dev. */

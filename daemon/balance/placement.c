@@ -142,6 +142,8 @@ static bool takes_children(const struct node *n, const Mosix__JobSpec *spec)
 	if (spec->automatic &&
 	    exports_access(&n->d->config.exports, n->number, "/dev/shm") != EXPORT_WRITE)
 		return false;
+	if (spec->automatic && !spec->split && job_spec_loses_scheduling(spec, n))
+		return false;
 	if (!node_info(n))
 		return !strcmp(node_version(n), n->d->own_info->version);
 	return node_info(n)->families &&

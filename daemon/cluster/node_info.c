@@ -66,6 +66,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->has_relays_files = m->has_saves_families = true;
 	m->relays_files = TEST_NUMBER("node/relays-files", 1) != 0;
 	m->saves_families = TEST_NUMBER("node/saves-families", 1) != 0;
+	m->has_schedules = true;
+	m->schedules = TEST_NUMBER("node/schedules", 1) != 0;
 	m->has_carries = true;
 	m->carries = TEST_NUMBER("node/carries", 1) != 0;
 	m->node = node;

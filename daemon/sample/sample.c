@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "common/system/cpu_mask.h"
 #include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/second_tick.h"
@@ -131,6 +132,7 @@ int sample_new(struct mosixd *d, struct err *e)
 	sample_speed_init(d);
 	s->facts.node = d->config.self;
 	s->facts.classes = UINT8_MAX;
+	s->facts.cores = 1000 * cpu_topology_own_cores();
 	s->facts.cpu_class = compatibility_own_class(d);
 	r = open_node(d);
 	if (r < 0)

@@ -30,6 +30,7 @@
 #include "job/init/entry.h"
 #include "job/init/init.h"
 
+struct Mosix__Scheduling;
 struct ready_init;
 
 struct container {
@@ -53,7 +54,10 @@ struct container_start {
 	const int *fds;
 	const char *tty; /* path of the terminal's slave in the job, for CONTAINER_TTY */
 	int nice;
-	bool shares_ipc;    /* the job gets no IPC namespace */
+	const struct Mosix__Scheduling *scheduling; /* of the job's caller, or NULL */
+	bool at_home;
+	unsigned int *ret_losses; /* gets what the job lacks of that (enum scheduling_loss) */
+	bool shares_ipc;          /* the job gets no IPC namespace */
 	int joins;          /* not 0: a pidfd whose namespaces it joins, except that of PIDs */
 	uint32_t first_pid; /* where the job's PIDs begin; 0: anywhere */
 	const struct init_spec *spec;

@@ -24,6 +24,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
+#include "common/system/scheduling.h"
 #include "job/container/namespaces.h"
 #include "job/container/ready_init.h"
 
@@ -105,7 +106,11 @@ static int apply_privileged_setup(pid_t pid, const struct container_start *s, st
 		if (prlimit(pid, resource, &l, NULL) < 0 && errno != EPERM)
 			r = -errno;
 	}
-	return r < 0 ? err_sys(e, r, "cannot set the job's priority and limits") : 0;
+	if (r < 0)
+		return err_sys(e, r, "cannot set the job's priority and limits");
+	if (s->scheduling)
+		*s->ret_losses = scheduling_apply(pid, s->scheduling, s->at_home);
+	return 0;
 }
 
 /*
@@ -133,6 +138,7 @@ static void child_join(struct child *k)
 
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
 	(void)setpriority(PRIO_PROCESS, 0, k->s->nice);
+	(void)scheduling_apply(0, k->s->scheduling, k->s->at_home);
 	(void)setns(k->s->joins, CLONE_NEWTIME); /* a restored root has its own */
 	r = setns(k->s->joins, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWUTS) < 0 ? -errno : 0;
 	fork_sibling(k, r);

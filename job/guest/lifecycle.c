@@ -32,6 +32,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/freeze_mark.h"
 #include "common/system/proc.h"
+#include "common/system/scheduling.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/container/shm_delivery.h"
@@ -297,6 +298,7 @@ static int start_beside_root(struct guest *g, struct container_start s, struct e
 
 static int start_container(struct guest *g, int bundle, struct err *e)
 {
+	unsigned int losses = 0;
 	const struct sock_fprog *tether;
 	_cleanup_fd_ int carried = -1;
 	struct job_stdio_spec stdio;
@@ -306,6 +308,9 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.hostname = job_spec_hostname(g->copy.spec),
 		.fds = child,
 		.nice = g->copy.spec->nice,
+		.scheduling = g->copy.spec->scheduling,
+		.at_home = job_copy_is_at_home(&g->copy),
+		.ret_losses = &losses,
 		.shares_ipc = job_spec_shares_ipc(g->copy.spec),
 		.first_pid = job_spec_first_pid(g->copy.spec),
 		.spec = &life.init_spec,
@@ -350,6 +355,8 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	for (int i = 0; i < LINK_STREAM_END; i++)
 		if (i != INIT_BUNDLE_FD)
 			fd_close(child[i]);
+	while (r >= 0 && losses)
+		daemon_tell_user(g->daemon, "%s", scheduling_take_loss(&losses));
 	return r;
 }
 

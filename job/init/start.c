@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -290,6 +291,15 @@ static pid_t fork_as(pid_t pid)
 	return child;
 }
 
+/* Only the program gets a real-time policy. The job's signals must not wait behind it. */
+static void leave_real_time(void)
+{
+	const int policy = sched_getscheduler(0);
+
+	if (policy == SCHED_FIFO || policy == SCHED_RR)
+		(void)sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
+}
+
 static void tell_status(int status)
 {
 	while (sigqueue(1, STATUS_SIGNAL, (union sigval){.sival_int = status}) < 0 &&
@@ -332,6 +342,7 @@ static _Noreturn void be_parent(struct loaded_spec *l, int tty)
 	drop_capabilities(0);
 	unload_spec(l);
 	(void)close_range(0, ~0U, 0);
+	leave_real_time();
 	follow_program(program);
 	_exit(0);
 }
@@ -375,5 +386,6 @@ struct started init_start(void)
 	drop_capabilities(s->adopts ? 1u << CAP_SYS_ADMIN : 0);
 	unload_spec(&l);
 	descriptors_release();
+	leave_real_time();
 	return job;
 }

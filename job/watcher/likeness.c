@@ -13,6 +13,7 @@
 #include "common/cleanup.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "common/system/scheduling.h"
 
 #define JOB_FILTERS 2 /* that mosix-init gives its program: one hides calls, one is the tether */
 
@@ -94,6 +95,8 @@ static const char *find_oddity(pid_t pid, pid_t init, uid_t uid)
 		return "has its own user, root directory or namespaces; start it without a sandbox";
 	if (home_ipc_may_undo(pid, uid))
 		return "may hold a System V semaphore with SEM_UNDO; use flock() instead";
+	if (scheduling_has_real_time(pid))
+		return "has real-time priority, which holds only at home; start it without that";
 	status = find_odd_status(pid, init);
 	return status ? status : find_tight_limit(pid);
 }

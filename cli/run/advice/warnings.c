@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/mempolicy.h>
 
 #include "cli/run/advice/pitfalls.h"
 #include "cli/run/command/find_program.h"
@@ -127,10 +129,20 @@ static void warn_of_program(const struct run_opts *o)
 			  strerror(errno));
 }
 
+static void warn_of_numa_policy(void)
+{
+	int mode = MPOL_DEFAULT;
+
+	if (syscall(SYS_get_mempolicy, &mode, NULL, 0, NULL, 0) == 0 && mode != MPOL_DEFAULT)
+		voice_say(&voice, "the job does not inherit a NUMA policy; put numactl after "
+				  "mosix-run and its options");
+}
+
 void warn_of_command(const struct run_opts *o, char *const *argv)
 {
 	struct err e;
 
+	warn_of_numa_policy();
 	if (!o->restore)
 		warn_of_value_as_program(o);
 	if (o->checkpoint_file && pitfall_in_name(basename(o->checkpoint_file), &e))

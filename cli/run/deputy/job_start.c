@@ -23,6 +23,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/system/cpu_mask.h"
 #include "job/container/pid_range.h"
 
 struct parts {
@@ -35,6 +36,7 @@ struct parts {
 	uint32_t ignored[NSIG];
 	uint32_t file_fds[STDIO_PIPES_MAX], append_fds[STDIO_PIPES_MAX];
 	struct termios termios;
+	struct cpu_mask taskset;
 	struct script_list scripts;
 	char cwd[PATH_MAX];
 	char program[PATH_MAX];
@@ -137,6 +139,8 @@ static void set_inherited(struct parts *p)
 	p->spec.umask = mask;
 	p->spec.has_nice = true;
 	p->spec.nice = getpriority(PRIO_PROCESS, 0);
+	p->start.has_taskset = cpu_mask_get_taskset(&p->taskset);
+	p->start.taskset = (ProtobufCBinaryData){cpu_mask_size(&p->taskset), p->taskset.bytes};
 	p->spec.has_cwd = true;
 	p->spec.cwd.data = (uint8_t *)p->cwd;
 	p->spec.cwd.len = strlen(p->cwd);

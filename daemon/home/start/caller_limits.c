@@ -2,6 +2,7 @@
 /*
  * Sets the resource limits and the nice value of a new job, for spec.c. The job gets at most what
  * the caller has, unless the caller is root, and inherits every value that the request leaves out.
+ * Its scheduling policy and I/O class come only from the kernel.
  */
 #include "daemon/home/start/caller_limits.h"
 
@@ -9,11 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/net/message.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "common/system/scheduling.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/process.h"
 
@@ -133,6 +137,38 @@ static int set_nice(const struct client *c, Mosix__JobSpec *s, struct err *e)
 		s->nice = own;
 	s->has_nice = true;
 	return 0;
+}
+
+/* False if the process has executed a set-user-ID program, whose priority is not its user's. */
+static bool is_users_own(const struct client *c)
+{
+	struct stat st;
+
+	return stat(proc_path(c->process.pid, "status").s, &st) == 0 && st.st_uid == c->uid;
+}
+
+int job_take_scheduling(const struct client *c, Mosix__JobStart *m, struct err *e)
+{
+	Mosix__Scheduling own = MOSIX__SCHEDULING__INIT;
+	struct cpu_mask taskset = cpu_mask_from_bytes(m->taskset.data, m->taskset.len);
+	const int r = scheduling_read(c->process.pid, &own);
+
+	msg_free(steal_ptr(m->spec->scheduling));
+	free(steal_ptr(m->taskset.data));
+	m->has_taskset = false;
+	m->taskset.len = 0;
+	if (r < 0)
+		return err_sys(e, r, "cannot read the caller's scheduling policy");
+	if ((scheduling_is_real_time(own.policy) || scheduling_is_real_time_io(own.ioprio)) &&
+	    !is_users_own(c))
+		return err_set(e, -EPERM,
+			       "a privileged program cannot hand its real-time priority to a job");
+	own.taskset = (ProtobufCBinaryData){cpu_mask_size(&taskset), taskset.bytes};
+	own.has_taskset = own.taskset.len > 0;
+	if (!own.has_policy && !own.has_ioprio && !own.has_taskset)
+		return 0;
+	m->spec->scheduling = msg_copy(&own.base);
+	return m->spec->scheduling ? 0 : err_sys(e, -ENOMEM, "cannot describe the job");
 }
 
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)

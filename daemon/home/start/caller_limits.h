@@ -5,6 +5,8 @@
 
 #include "daemon/home/jobs.h"
 
+/* Replaces the scheduling in the spec of @m. Call it first: the next one notices a reused PID. */
+int job_take_scheduling(const struct client *c, Mosix__JobStart *m, struct err *e);
 int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 
 #endif

@@ -456,6 +456,12 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		    : 0;
 }
 
+bool job_spec_loses_scheduling(const Mosix__JobSpec *s, const struct node *n)
+{
+	return s->scheduling && (s->scheduling->has_policy || s->scheduling->has_ioprio) && n &&
+	       node_info(n) && !node_info(n)->schedules;
+}
+
 /* A restore has the CPU of its checkpoint to go by. */
 enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s)
 {

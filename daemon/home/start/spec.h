@@ -16,6 +16,9 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e);
 /* Returns 0, or -ENOTSUP if @n is known to be too old for the job's network or descriptors. */
 int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e);
 
+/* True if @n is known to be too old to give a new job its caller's policy and I/O class. */
+bool job_spec_loses_scheduling(const Mosix__JobSpec *s, const struct node *n);
+
 enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s);
 /* True if the job will not start on @n, because of what is known of its CPU. */
 bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n);

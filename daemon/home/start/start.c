@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "common/cleanup.h"
@@ -17,6 +18,7 @@
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_share.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
@@ -29,6 +31,7 @@
 #include "daemon/home/record.h"
 #include "daemon/home/saved/family_save.h"
 #include "daemon/home/start/arguments.h"
+#include "daemon/home/start/caller_limits.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
@@ -38,16 +41,28 @@
 #include "policy/family/split.h"
 
 #define JOBS_MAX 16384
-#define JOBS_PER_USER 4096
+#define JOBS_PER_USER 4096 /* or one for each CPU of the cluster, up to the next number */
+#define JOBS_PER_USER_MAX (JOBS_MAX / 4 * 3)
 #define PRIVATE_MOUNT_NOTICE_MS 10000
+
+static unsigned int jobs_per_user(struct mosixd *d)
+{
+	struct node_facts facts;
+	uint64_t cpus = 0;
+
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
+		if (gossip_io_facts(n, &facts))
+			cpus += howmany(facts.cpus, 1000);
+	return (unsigned int)MIN(MAX(cpus, JOBS_PER_USER), JOBS_PER_USER_MAX);
+}
 
 int jobs_check_room(struct mosixd *d, uid_t uid, struct err *e)
 {
 	if (jobs_count(d) >= JOBS_MAX)
 		return err_set(e, -EAGAIN, "This node has reached its limit of %u jobs", JOBS_MAX);
-	if (uid && jobs_count(d) >= JOBS_PER_USER && jobs_count_user(d, uid) >= JOBS_PER_USER)
+	if (uid && jobs_count(d) >= JOBS_PER_USER && jobs_count_user(d, uid) >= jobs_per_user(d))
 		return err_set(e, -EAGAIN, "You have reached the limit of %u jobs per user",
-			       JOBS_PER_USER);
+			       jobs_per_user(d));
 	return 0;
 }
 
@@ -148,8 +163,8 @@ int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct e
 	if (!m->spec)
 		return err_set(e, -EINVAL, "This request is not valid");
 	if (job_spec_inherit(m, bundle, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
-	    job_spec_check(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
-	    job_spec_default_network(c->d, m, e) < 0)
+	    job_take_scheduling(c, m, e) < 0 || job_spec_check(c, m->spec, e) < 0 ||
+	    family_admit(c, m, e) < 0 || job_spec_default_network(c->d, m, e) < 0)
 		return -EINVAL;
 	choose_ipc(m);
 	if (bind_to_private_mounts(c->d, m->spec, e) < 0)

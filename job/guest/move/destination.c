@@ -146,6 +146,7 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.at_home = job_copy_is_at_home(&g->copy);
 	if (restore.at_home)
 		restore.home = mount_watch_home(g->mounts);
+	restore.scheduling = g->copy.spec->scheduling;
 	restore.own_network = g->copy.spec->network != NULL;
 	restore.tether = tether_filter(g->tether);
 	restore.view = g->copy.view;

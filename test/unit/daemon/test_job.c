@@ -3,6 +3,7 @@
  * Tests parts of a job's home: the checks of a JobSpec, the CPU features that a job relies on, the
  * kernel version, process identity, a job's start time and its stored decisions.
  */
+#include <sched.h>
 #include <signal.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
@@ -19,6 +20,7 @@
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/record.h"
+#include "daemon/home/start/caller_limits.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "test/unit/harness.h"
@@ -208,6 +210,29 @@ static void test_nice(void **state)
 	msg_free(s);
 }
 
+/* A request cannot claim real time, nor make home store an overlong taskset. */
+static void test_scheduling(void **state)
+{
+	Mosix__Scheduling claim = MOSIX__SCHEDULING__INIT;
+	Mosix__JobStart m = MOSIX__JOB_START__INIT;
+	struct err e;
+
+	claim.has_policy = claim.has_priority = m.has_taskset = true;
+	claim.policy = SCHED_FIFO;
+	claim.priority = 99;
+	m.spec = good_spec();
+	m.spec->scheduling = msg_copy(&claim.base);
+	m.taskset = (ProtobufCBinaryData){100000, calloc(1, 100000)};
+	m.taskset.data[1] = m.taskset.data[99999] = 1;
+	client.process.pid = getpid();
+	assert_int_equal(job_take_scheduling(&client, &m, &e), 0);
+	assert_int_equal(m.spec->scheduling->policy, sched_getscheduler(0));
+	assert_int_equal(m.spec->scheduling->priority, 0);
+	assert_int_equal(m.spec->scheduling->taskset.len, 2);
+	assert_null(m.taskset.data);
+	msg_free(m.spec);
+}
+
 static void test_cpu(void **state)
 {
 	const char *a[] = {"aes", "avx", "sse2"}, *b[] = {"avx", "avx2"};
@@ -351,6 +376,7 @@ int main(void)
 		cmocka_unit_test(test_invalid_specs),
 		cmocka_unit_test(test_limits),
 		cmocka_unit_test(test_nice),
+		cmocka_unit_test(test_scheduling),
 		cmocka_unit_test(test_cpu),
 		cmocka_unit_test(test_kernel),
 		cmocka_unit_test(test_process),
