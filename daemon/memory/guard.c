@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -60,7 +61,7 @@ struct memory_guard {
 	struct watched *watched;
 	struct tenant **tenants;
 	size_t tenants_max;
-	bool has_frozen;
+	bool has_frozen, is_resident;
 	bool is_due;            /* a copy has started during a shortage */
 	int64_t near_ms;        /* when a shortage was last near */
 	int64_t decided_ms;     /* the last decision */
@@ -344,6 +345,16 @@ static void decide(struct mosixd *d, struct shortage_view *v, const struct sampl
 	act(g, v);
 }
 
+/* A daemon that is swapped out would act late, and lose its links. */
+static void keep_resident(struct memory_guard *g, bool on)
+{
+	if (on && !g->is_resident)
+		(void)mlockall(MCL_CURRENT | MCL_ONFAULT);
+	else if (!on && g->is_resident)
+		(void)munlockall();
+	g->is_resident = on;
+}
+
 /* Ends the measurements, and thaws what it can. */
 static void stand_down(struct mosixd *d)
 {
@@ -356,6 +367,7 @@ static void stand_down(struct mosixd *d)
 	d->memory_guard->policy = (struct shortage){0};
 	d->memory_guard->swapping = (struct swapping){0};
 	jobs_cgroup_fence(0);
+	keep_resident(d->memory_guard, false);
 }
 
 /* ------------------------------------------------------------------ looking */
@@ -404,6 +416,7 @@ static uint32_t look(struct mosixd *d)
 	if (now > g->near_ms + KEEP_MS) {
 		stand_down(d);
 	} else if (is_decision_due(g, free_mib, now)) {
+		keep_resident(g, h.has_swap);
 		decide(d, &v, &h);
 		g->most_free_mib = free_mib;
 	}

@@ -129,7 +129,7 @@ void swapping_decide(struct swapping *s, const struct shortage_view *v, const st
 	if (!release_thawed(v) && !s->is_thrashing)
 		return;
 	while ((t = take_next(v, false))) {
-		if (first && s->is_thrashing && taken + t->size_mib > room) {
+		if (first && s->is_thrashing && taken + t->size_mib + floor > room) {
 			t->awaits_turn = true;
 			t->frozen_ms = v->now_ms;
 			continue;
@@ -138,7 +138,7 @@ void swapping_decide(struct swapping *s, const struct shortage_view *v, const st
 		first = first ? first : t;
 	}
 	while ((t = take_next(v, true))) {
-		const bool fits = !first || taken + t->size_mib + floor <= room;
+		const bool fits = !first || taken + t->size_mib + floor * 5 / 4 <= room;
 
 		if (!fits && shortage_compare_urgency(t, first) <= 0 &&
 		    !is_overdue(s, t, v->now_ms))
@@ -160,6 +160,9 @@ uint64_t swapping_fence_mib(const struct swapping *s, const struct shortage_view
 		is_needed |= v->tenants[i]->state == TENANT_UNBOUNDED;
 	if (!is_needed || w->used_percent >= FULL_PERCENT)
 		return 0;
-	/* Small jobs must not pay for a shortage that the owner has caused. */
-	return MAX(room, 2 * floor) - floor;
+	/*
+	 * Jobs that run together must fit well inside, or the fence would make them thrash. Small
+	 * jobs must not pay for a shortage that the owner has caused.
+	 */
+	return MAX(room, 2 * floor) - floor / 2;
 }

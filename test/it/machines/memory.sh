@@ -168,7 +168,7 @@ oomd_takes_job() {
 	on 1 sh -ec 'systemctl start systemd-oomd; systemctl set-property --runtime -- -.slice ManagedOOMSwap=kill'
 	owner_runs 1 -p WorkingDirectory=/home/alice -p StandardOutput=file:/home/alice/out1 sweeps $((ram / 8)) 0
 	wait_for 100 says full out1
-	id=$(as_alice 1 "mosix-run -d -h -o out2 sweeps $((ram * 2)) 0")
+	id=$(as_alice 1 "mosix-run -d -h -o out2 sweeps $ram 0")
 	assert_status 137 on 1 mosixctl wait "$id"
 	on 1 sh -c 'journalctl -b -o cat | grep -E "^(Killed|Out of memory)"' | cut -c 1-120 | sed 's/^/# /'
 	as_alice 1 'touch go'

@@ -51,25 +51,26 @@ static bool runs(const struct model *m)
 
 static void run_jobs(void)
 {
-	uint32_t wanted = 0, left = ROOM;
+	const uint32_t room = node.fence_mib ? (uint32_t)MIN(node.fence_mib, ROOM) : ROOM;
+	uint32_t wanted = 0, left = room;
 
 	for (const struct model *m = node.jobs; m < node.jobs + node.count; m++)
 		wanted += runs(m) ? m->t.size_mib : 0;
-	node.swap.stalled = wanted > ROOM ? 900 : 1;
-	node.swap.swapped_in_kib += wanted > ROOM ? DISK_MIB << 10 : 0;
-	left -= MIN(wanted, ROOM);
+	node.swap.stalled = wanted > room ? 900 : 1;
+	node.swap.swapped_in_kib += wanted > room ? DISK_MIB << 10 : 0;
+	left -= MIN(wanted, room);
 	for (struct model *m = node.jobs; m < node.jobs + node.count; m++) {
 		uint32_t resident = m->work_ms > 0 ? MIN(m->t.size_mib, left) : 0;
 
 		m->t.is_busy = runs(m);
 		if (runs(m))
-			resident = m->t.size_mib * MIN(wanted, ROOM) / wanted;
+			resident = m->t.size_mib * MIN(wanted, room) / wanted;
 		else
 			left -= resident;
 		m->t.swapped_mib = m->t.size_mib - resident;
-		m->work_ms -= runs(m) && wanted <= ROOM ? STEP_MS : 0;
+		m->work_ms -= runs(m) && wanted <= room ? STEP_MS : 0;
 	}
-	node.swap.ram_mib = left;
+	node.swap.ram_mib = left + ROOM - room;
 }
 
 static void step(void)
@@ -123,6 +124,15 @@ static void test_twice_the_memory_takes_turns(void **state)
 		assert_true(node.jobs[i].work_ms <= 0);
 		assert_in_range(node.jobs[i].waits, 0, 1);
 	}
+}
+
+static void test_fence_makes_no_jobs_thrash(void **state)
+{
+	const struct model *a = add(440, 50), *b = add(440, 50);
+
+	node.swap.used_percent = 50;
+	pass(105);
+	assert_true(a->work_ms <= 0 && b->work_ms <= 0);
 }
 
 static void test_job_that_is_too_large_runs(void **state)
@@ -199,7 +209,7 @@ static void test_any_crowd_finishes(void **state)
 		reset(NULL);
 		random_seed(&r, seed);
 		for (uint64_t n = 2 + random_below(&r, JOBS_MAX - 1); n > 0; n--) {
-			struct model *m = add(20 + random_below(&r, ROOM - 20),
+			struct model *m = add(20 + random_below(&r, ROOM - 100),
 					      10 + (int64_t)random_below(&r, 50));
 
 			m->t.need.uid = random_below(&r, 2);
@@ -217,6 +227,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_jobs_that_fit_are_left_alone, reset),
 		cmocka_unit_test_setup(test_twice_the_memory_takes_turns, reset),
+		cmocka_unit_test_setup(test_fence_makes_no_jobs_thrash, reset),
 		cmocka_unit_test_setup(test_job_that_is_too_large_runs, reset),
 		cmocka_unit_test_setup(test_idle_job_gives_up_its_turn, reset),
 		cmocka_unit_test_setup(test_no_job_waits_for_ever, reset),
