@@ -3,6 +3,7 @@
 #include "job/container/memory_use.h"
 
 #include <sys/param.h>
+#include <sys/xattr.h>
 
 #include "common/cleanup.h"
 #include "common/number.h"
@@ -80,4 +81,17 @@ uint64_t memory_use_read_repeated(const pid_t *pids, int count)
 		shares += bytes_after(text, "\nPss_Anon:") + bytes_after(text, "\nSwapPss:");
 	}
 	return sum - MIN(sum, shares);
+}
+
+bool memory_use_has_lost_process(const char *cgroup)
+{
+	char text[512];
+
+	return kernel_file_read(cgroup, "memory.events", text, sizeof(text)) &&
+	       kernel_file_number(text, "oom_kill");
+}
+
+bool memory_use_was_chosen_by_oomd(const char *cgroup)
+{
+	return getxattr(cgroup, "user.oomd_ooms", NULL, 0) > 0;
 }

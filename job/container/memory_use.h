@@ -30,4 +30,8 @@ struct memory_use memory_use_read(const char *cgroup, const pid_t *pids, int cou
 /* Returns what a sum counts twice. It reads all page tables, and may wait for the processes. */
 uint64_t memory_use_read_repeated(const pid_t *pids, int count);
 
+/* These two are false without a memory cgroup. The first asks for the kernel's OOM killer. */
+bool memory_use_has_lost_process(const char *cgroup);
+bool memory_use_was_chosen_by_oomd(const char *cgroup);
+
 #endif

@@ -35,6 +35,7 @@
 #include "common/system/scheduling.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
+#include "job/container/memory_use.h"
 #include "job/container/shm_delivery.h"
 #include "job/guest/carried/deputy_fds.h"
 #include "job/guest/carried/travel.h"
@@ -667,6 +668,9 @@ static char *list_warnings(const struct guest *g)
 	} warnings[] = {
 		{*life.loss.text, life.loss.text},
 		{*life.delivery.text, life.delivery.text},
+		{memory_use_has_lost_process(g->copy.cgroup),
+		 "the kernel has killed a process of the job for lack of memory; -m reserves some, "
+		 "unless the node limits its users"},
 		{life.end.killed_others,
 		 "the program has left processes running, which were killed; "
 		 "--wait-all waits for them"},
@@ -724,6 +728,9 @@ static Mosix__GuestExited *describe_end(const struct guest *g)
 	if (m->lost && streams_is_skipping(g->streams))
 		m->text = (char *)"its input is shorter than before the checkpoint; give "
 				  "it the same input again";
+	else if (m->lost && memory_use_was_chosen_by_oomd(g->copy.cgroup))
+		m->text = (char *)"systemd-oomd killed it, because its node ran out of memory; give it "
+				  "a larger node, or declare its size with -q and -m";
 	else if (m->lost)
 		m->text = (char *)"the job's first process was killed, and all others with it";
 	else if (!g->copy.spec->detach)

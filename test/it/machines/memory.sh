@@ -148,6 +148,7 @@ user_limit_covers_swap() {
 	configure 1 '[users]\nmemory = 100'
 	as_alice 1 'mosix-run -h sweeps 50 1; exit'
 	assert_status 137 as_alice 1 'mosix-run -h sweeps 150 1; exit'
+	assert_match "$(as_alice 1 'mosix-run -h sh -c "sweeps 150 1 | cat"; exit' 2>&1)" 'the kernel has killed a process'
 	configure 1
 }
 
@@ -169,8 +170,8 @@ oomd_takes_job() {
 	owner_runs 1 -p WorkingDirectory=/home/alice -p StandardOutput=file:/home/alice/out1 sweeps $((ram / 8)) 0
 	wait_for 100 says full out1
 	id=$(as_alice 1 "mosix-run -d -h -o out2 sweeps $ram 0")
-	assert_status 137 on 1 mosixctl wait "$id"
-	on 1 sh -c 'journalctl -b -o cat | grep -E "^(Killed|Out of memory)"' | cut -c 1-120 | sed 's/^/# /'
+	(fails on 1 mosixctl wait "$id") >"$test_tmp/said" 2>&1
+	assert_match "$(<"$test_tmp/said")" 'systemd-oomd killed it|the kernel has killed a process'
 	as_alice 1 'touch go'
 	wait_for 100 says right out1
 }
