@@ -86,8 +86,8 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 *owner_first* = *yes* | *no*
 	With *yes*, guests leave one at a time when the programs of this node's own users have to
-	wait for a CPU, and no guests arrive while those programs use half of the CPUs. Default:
-	*no*.
+	wait for a CPU, and no guests arrive while those programs use half of the CPUs. Guests also
+	give way to those programs, as if they had the nice value 19. Default: *no*.
 
 # [USERS]
 
@@ -98,7 +98,8 @@ is set, and changed values apply to those jobs immediately after a reload. The l
 refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *memory* = _MIB_
-	Beyond this much memory, the kernel's OOM killer ends processes. Default: 0 (no limit).
+	Beyond this much memory, the kernel's OOM killer ends processes. Jobs under this limit get
+	no swap, and so cannot exceed it there. Default: 0 (no limit).
 
 *processes* = _N_
 	The maximum number of processes and threads. Each job's *mosix-init* and *mosix-parent*
@@ -133,8 +134,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *memory_guard* = *yes* | *no*
 	With *yes*, a node that is about to run out of memory and swap freezes the jobs that grow.
-	They go on when there is room; if none comes free, the node has jobs parked. With *no*, jobs
-	still move away, but otherwise the kernel's OOM killer ends one. Default: *yes*.
+	They go on when there is room; if none comes free, the node has jobs parked. On a node that
+	thrashes, the jobs take turns in memory. With *no*, jobs still move away, but otherwise the
+	node thrashes, or the kernel's OOM killer ends one. Default: *yes*.
 
 *any_cpu* = *yes* | *no*
 	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given

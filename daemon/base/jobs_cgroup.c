@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Chooses the place of the jobs' cgroup, and sets its weight and its fence; see jobs_cgroup.h. */
+/* Chooses the place of the jobs' cgroup, and sets its weight and its ceiling; see jobs_cgroup.h. */
 #include "daemon/base/jobs_cgroup.h"
 
 #include <errno.h>
@@ -18,7 +18,8 @@
 #include "daemon/base/cgroups.h"
 #include "policy/balance/weight.h"
 
-#define OVERRUN_SHARE 128 /* the kernel throttles jobs hard that are further above their fence */
+#define OVERRUN_SHARE 128 /* the kernel throttles jobs hard that are further above their ceiling \
+			   */
 
 struct place {
 	char unit[CGROUP_PATH_MAX]; /* "": this node has no such place */
@@ -31,7 +32,7 @@ static struct {
 	char path[CGROUP_PATH_MAX];
 	bool may_have_old_helpers;
 	uint32_t weight;
-	uint64_t fence_bytes;
+	uint64_t ceiling_bytes;
 } jobs;
 
 /* ------------------------------------------------------------------ the place */
@@ -94,7 +95,7 @@ static int settle(const struct place *p, struct err *e)
 		count_memory();
 	/* An earlier daemon may have been killed. */
 	jobs.weight = 0;
-	jobs.fence_bytes = UINT64_MAX;
+	jobs.ceiling_bytes = UINT64_MAX;
 	jobs_cgroup_done();
 	return 1;
 }
@@ -136,7 +137,7 @@ int jobs_cgroup_init(const char *service, const char *service_name, struct err *
 void jobs_cgroup_done(void)
 {
 	jobs_cgroup_set_weight(WEIGHT_FULL);
-	jobs_cgroup_fence(0);
+	jobs_cgroup_set_ceiling(0);
 }
 
 void jobs_cgroup_note_new_helpers(void)
@@ -192,26 +193,26 @@ bool jobs_cgroup_gives_way(void)
 	return is_at_top() && jobs.weight < WEIGHT_FULL;
 }
 
-void jobs_cgroup_fence(uint64_t bytes)
+void jobs_cgroup_set_ceiling(uint64_t bytes)
 {
 	char text[32] = "max";
 
 	if (!is_at_top())
 		return;
 	if (bytes) {
-		const uint64_t fence = jobs.fence_bytes;
+		const uint64_t ceiling = jobs.ceiling_bytes;
 		uint64_t now;
 
 		if (!kernel_file_read(jobs.path, "memory.current", text, sizeof(text)))
 			return;
 		now = number_after(text, "", 10);
-		if (bytes <= fence && now <= fence + fence / OVERRUN_SHARE)
+		if (bytes <= ceiling && now <= ceiling + ceiling / OVERRUN_SHARE)
 			return;
 		/* With a lower number, the write would wait for the disk. */
 		bytes = MAX(bytes, now);
 		snprintf(text, sizeof(text), "%" PRIu64, bytes);
 	}
-	if (bytes != jobs.fence_bytes)
+	if (bytes != jobs.ceiling_bytes)
 		(void)cgroup_write(jobs.path, "memory.high", text);
-	jobs.fence_bytes = bytes;
+	jobs.ceiling_bytes = bytes;
 }

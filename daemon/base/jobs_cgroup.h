@@ -20,7 +20,7 @@
  * and the kernel's name of mosixd's cgroup. Returns 0 or a negative errno.
  */
 int jobs_cgroup_init(const char *service, const char *service_name, struct err *e);
-/* Ends the effect of jobs_cgroup_set_weight() and jobs_cgroup_fence(). */
+/* Ends the effect of jobs_cgroup_set_weight() and jobs_cgroup_set_ceiling(). */
 void jobs_cgroup_done(void);
 
 /* Notes that the programs of /mfs are of this release, and so know jobs in both places. */
@@ -43,8 +43,8 @@ void jobs_cgroup_set_weight(uint32_t weight);
 bool jobs_cgroup_gives_way(void);
 /*
  * Makes the jobs swap their own pages, and not the owner's, once they have @bytes or what they have
- * now. The fence only rises, until 0 removes it. It yields to jobs that the kernel cannot swap.
+ * now. The ceiling only rises, until 0 removes it. It yields to jobs that the kernel cannot swap.
  */
-void jobs_cgroup_fence(uint64_t bytes);
+void jobs_cgroup_set_ceiling(uint64_t bytes);
 
 #endif

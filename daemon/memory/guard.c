@@ -341,7 +341,8 @@ static void decide(struct mosixd *d, struct shortage_view *v, const struct sampl
 	v->reserve_mib = load_reserve_mib(v->total_mib, d->config.conf.memory_reserve);
 	swapping_decide(&g->swapping, v, &swap);
 	shortage_decide(&g->policy, v);
-	jobs_cgroup_fence(h->has_swap ? swapping_fence_mib(&g->swapping, v, &swap) << 20 : 0);
+	jobs_cgroup_set_ceiling(h->has_swap ? swapping_ceiling_mib(&g->swapping, v, &swap) << 20
+					    : 0);
 	act(g, v);
 }
 
@@ -366,7 +367,7 @@ static void stand_down(struct mosixd *d)
 	}
 	d->memory_guard->policy = (struct shortage){0};
 	d->memory_guard->swapping = (struct swapping){0};
-	jobs_cgroup_fence(0);
+	jobs_cgroup_set_ceiling(0);
 	keep_resident(d->memory_guard, false);
 }
 

@@ -13,7 +13,7 @@ enum {
 	SETTLE_MS = 5000,    /* until a freeze has certainly stopped a job */
 	TURN_LEAST_MS = 600000,
 	TURN_MS_PER_MIB = 200, /* a disk with 200 MB/s spends a twentieth of this on the change */
-	FENCE_PERCENT = 40,    /* of the swap: jobs then have the larger part when it is full */
+	CEILING_PERCENT = 40,  /* of the swap: jobs then have the larger part when it is full */
 	FULL_PERCENT = 95,
 };
 
@@ -150,19 +150,19 @@ void swapping_decide(struct swapping *s, const struct shortage_view *v, const st
 	}
 }
 
-uint64_t swapping_fence_mib(const struct swapping *s, const struct shortage_view *v,
-			    const struct swap_view *w)
+uint64_t swapping_ceiling_mib(const struct swapping *s, const struct shortage_view *v,
+			      const struct swap_view *w)
 {
 	const uint64_t room = room_mib(v, w), floor = shortage_floor_mib(v->total_mib);
-	bool is_needed = s->has_thrashed || w->used_percent >= FENCE_PERCENT;
+	bool is_needed = s->has_thrashed || w->used_percent >= CEILING_PERCENT;
 
 	for (size_t i = 0; i < v->count; i++)
 		is_needed |= v->tenants[i]->state == TENANT_UNBOUNDED;
 	if (!is_needed || w->used_percent >= FULL_PERCENT)
 		return 0;
 	/*
-	 * Jobs that run together must fit well inside, or the fence would make them thrash. Small
-	 * jobs must not pay for a shortage that the owner has caused.
+	 * Jobs that run together must fit well below it, or the ceiling would make them thrash.
+	 * Small jobs must not pay for a shortage that the owner has caused.
 	 */
 	return MAX(room, 2 * floor) - floor / 2;
 }

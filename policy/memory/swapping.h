@@ -30,7 +30,7 @@ uint32_t swapping_usable_mib(uint32_t total_mib, uint32_t free_mib);
 /* Sets `awaits_turn` of each tenant. */
 void swapping_decide(struct swapping *s, const struct shortage_view *v, const struct swap_view *w);
 /* Returns the memory above which jobs must swap their own pages, or 0 if they need not. */
-uint64_t swapping_fence_mib(const struct swapping *s, const struct shortage_view *v,
-			    const struct swap_view *w);
+uint64_t swapping_ceiling_mib(const struct swapping *s, const struct shortage_view *v,
+			      const struct swap_view *w);
 
 #endif

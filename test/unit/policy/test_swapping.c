@@ -25,7 +25,7 @@ static struct {
 	struct model jobs[JOBS_MAX];
 	size_t count;
 	int64_t now_ms;
-	uint64_t fence_mib;
+	uint64_t ceiling_mib;
 } node;
 
 static int reset(void **state)
@@ -51,7 +51,7 @@ static bool runs(const struct model *m)
 
 static void run_jobs(void)
 {
-	const uint32_t room = node.fence_mib ? (uint32_t)MIN(node.fence_mib, ROOM) : ROOM;
+	const uint32_t room = node.ceiling_mib ? (uint32_t)MIN(node.ceiling_mib, ROOM) : ROOM;
 	uint32_t wanted = 0, left = room;
 
 	for (const struct model *m = node.jobs; m < node.jobs + node.count; m++)
@@ -88,7 +88,7 @@ static void step(void)
 	}
 	swapping_decide(&node.policy, &v, &node.swap);
 	shortage_decide(&node.shortage, &v);
-	node.fence_mib = swapping_fence_mib(&node.policy, &v, &node.swap);
+	node.ceiling_mib = swapping_ceiling_mib(&node.policy, &v, &node.swap);
 	for (size_t i = 0; i < node.count; i++) {
 		assert_int_equal(node.jobs[i].t.action, TENANT_KEEP);
 		node.jobs[i].waits += node.jobs[i].t.awaits_turn && !waited[i];
@@ -110,7 +110,7 @@ static void test_jobs_that_fit_are_left_alone(void **state)
 	pass(61);
 	assert_true(a->work_ms <= 0 && b->work_ms <= 0);
 	assert_int_equal(a->waits + b->waits, 0);
-	assert_int_equal(node.fence_mib, 0);
+	assert_int_equal(node.ceiling_mib, 0);
 }
 
 static void test_twice_the_memory_takes_turns(void **state)
@@ -118,7 +118,7 @@ static void test_twice_the_memory_takes_turns(void **state)
 	for (int i = 0; i < 6; i++)
 		add(350, 100);
 	pass(3);
-	assert_in_range(node.fence_mib, 700, ROOM);
+	assert_in_range(node.ceiling_mib, 700, ROOM);
 	pass(305);
 	for (size_t i = 0; i < node.count; i++) {
 		assert_true(node.jobs[i].work_ms <= 0);
@@ -126,7 +126,7 @@ static void test_twice_the_memory_takes_turns(void **state)
 	}
 }
 
-static void test_fence_makes_no_jobs_thrash(void **state)
+static void test_ceiling_makes_no_jobs_thrash(void **state)
 {
 	const struct model *a = add(440, 50), *b = add(440, 50);
 
@@ -189,15 +189,15 @@ static void test_user_takes_over_freeze(void **state)
 	assert_false(b->t.awaits_turn);
 }
 
-static void test_fence_falls_before_swap_is_full(void **state)
+static void test_ceiling_goes_before_swap_is_full(void **state)
 {
 	add(800, 100);
 	node.swap.used_percent = 50;
 	pass(1);
-	assert_in_range(node.fence_mib, 800, ROOM);
+	assert_in_range(node.ceiling_mib, 800, ROOM);
 	node.swap.used_percent = 97;
 	pass(1);
-	assert_int_equal(node.fence_mib, 0);
+	assert_int_equal(node.ceiling_mib, 0);
 }
 
 static void test_any_crowd_finishes(void **state)
@@ -227,13 +227,13 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_jobs_that_fit_are_left_alone, reset),
 		cmocka_unit_test_setup(test_twice_the_memory_takes_turns, reset),
-		cmocka_unit_test_setup(test_fence_makes_no_jobs_thrash, reset),
+		cmocka_unit_test_setup(test_ceiling_makes_no_jobs_thrash, reset),
 		cmocka_unit_test_setup(test_job_that_is_too_large_runs, reset),
 		cmocka_unit_test_setup(test_idle_job_gives_up_its_turn, reset),
 		cmocka_unit_test_setup(test_no_job_waits_for_ever, reset),
 		cmocka_unit_test_setup(test_urgent_job_goes_first, reset),
 		cmocka_unit_test_setup(test_user_takes_over_freeze, reset),
-		cmocka_unit_test_setup(test_fence_falls_before_swap_is_full, reset),
+		cmocka_unit_test_setup(test_ceiling_goes_before_swap_is_full, reset),
 		cmocka_unit_test_setup(test_any_crowd_finishes, reset),
 	};
 
