@@ -93,8 +93,15 @@ int cpu_mask_set(pid_t tid, const struct cpu_mask *m)
 	return syscall(SYS_sched_setaffinity, tid, sizeof(m->bytes), m->bytes) < 0 ? -errno : 0;
 }
 
-/* The kernel answers a request for all CPUs with those of the cpuset, under either cgroup version.
- */
+/* The kernel answers a request for all CPUs with those of the cpuset, also under cgroup v1. */
+int cpu_mask_widen(void)
+{
+	struct cpu_mask all;
+
+	memset(&all, UINT8_MAX, sizeof(all));
+	return cpu_mask_set(0, &all);
+}
+
 bool cpu_mask_get_taskset(struct cpu_mask *ret)
 {
 	struct cpu_mask widest;
@@ -102,8 +109,7 @@ bool cpu_mask_get_taskset(struct cpu_mask *ret)
 
 	if (cpu_mask_get(0, ret) < 0)
 		return false;
-	memset(&widest, UINT8_MAX, sizeof(widest));
-	if (cpu_mask_set(0, &widest) < 0)
+	if (cpu_mask_widen() < 0)
 		return true;
 	is_narrower = cpu_mask_get(0, &widest) < 0 || !cpu_mask_covers(ret, &widest);
 	if (is_narrower)

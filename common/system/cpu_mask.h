@@ -48,6 +48,8 @@ int cpu_mask_get(pid_t tid, struct cpu_mask *ret);
 int cpu_mask_set(pid_t tid, const struct cpu_mask *m);
 /* Gets the caller's affinity. Returns true if it is narrower than the caller's cpuset. */
 bool cpu_mask_get_taskset(struct cpu_mask *ret);
+/* Lets the caller use all CPUs of its cpuset. */
+int cpu_mask_widen(void);
 
 struct cpu_topology {
 	struct cpu_mask cpus;

@@ -14,7 +14,7 @@
  *	min(age, mean age of the others) > PATIENCE · T_mig / gain^2.
  *
  * On a large node, a few tasks too many hardly change the mean time, yet each of them wastes as
- *much as on a small one. So a move to a free core counts the gain of the tasks that share a core.
+ * much as on a small one. So a move to a free core counts the gain of the tasks on one core.
  *
  * T_mig is the time in which the job stands still, which depends on what it writes. Its size only
  * delays the gain, so the job merely has to be likely to outlive the copying.

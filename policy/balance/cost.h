@@ -10,7 +10,7 @@
  *	time = max(1, tasks / CPUs) / speed · (1 + price(memory used / usable))
  *
  * Each core counts as a CPU there. A further hyperthread counts as COST_THREAD_GAIN of one, and
- *only if it has a task, so all cores of equal nodes fill before any hyperthread.
+ * only if it has a task, so all cores of equal nodes fill before any hyperthread.
  *
  * An idle slow node with many CPUs thus costs more than an idle fast one with a single CPU, which a
  * load index does not show. The cost of a node is the sum over its tasks of

@@ -125,6 +125,17 @@ real_time_at_home() {
 }
 try "real time holds only at home" real_time_at_home
 
+real_time_ends() {
+	needs_real_time
+	needs_cpus
+	alice 'rm -f spins'
+	real_time "$fifo taskset -c $last" "exec mosix-run -h bash -c ': >spins; while ((SECONDS < 60)); do :; done'" &
+	wait_for 20 alice 'test -e spins'
+	lab sh n1 pkill -TERM -x mosix-run
+	assert_status 143 wait $!
+}
+try "a real-time job that never waits still gets the signals of its mosix-run" real_time_ends
+
 real_time_is_lost() {
 	needs_real_time
 	assert_eq "$(real_time "$fifo" 'mosix-run -n n2 show 2>err')" "SCHED_OTHER 0 none $all"

@@ -3,6 +3,7 @@
 #include "cli/run/deputy/home.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,6 +11,7 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/net/message.h"
+#include "common/system/scheduling.h"
 
 struct home {
 	struct home_parts parts;
@@ -75,6 +77,10 @@ static void on_started(struct home *h, Mosix__JobStartResult *m)
 	if (m->warning)
 		voice_say(p->voice, "%s", m->warning);
 	connection_set_job(p->connection, m->job);
+	/* Beside a job of the same real-time priority, the deputy would pass no signal on. */
+	if (!m->error && !p->opts->detach &&
+	    scheduling_is_real_time((uint32_t)sched_getscheduler(0)))
+		(void)scheduling_set_policy(0, SCHED_OTHER, 0);
 	news->answer = START_DECIDED;
 	news->start_status = m->error;
 	news->start_signal = m->signal;

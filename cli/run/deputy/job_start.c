@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +25,7 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/system/cpu_mask.h"
+#include "common/system/scheduling.h"
 #include "job/container/pid_range.h"
 
 struct parts {
@@ -36,7 +38,6 @@ struct parts {
 	uint32_t ignored[NSIG];
 	uint32_t file_fds[STDIO_PIPES_MAX], append_fds[STDIO_PIPES_MAX];
 	struct termios termios;
-	struct cpu_mask taskset;
 	struct script_list scripts;
 	char cwd[PATH_MAX];
 	char program[PATH_MAX];
@@ -130,6 +131,19 @@ static void set_terminal(struct parts *p, const struct user_io *io)
 	}
 }
 
+/* A real-time job would never let its deputy run on the same CPUs, so the deputy leaves them. */
+static void set_taskset(Mosix__JobStart *start)
+{
+	static struct cpu_mask taskset;
+	static bool has_taskset;
+
+	has_taskset = has_taskset || cpu_mask_get_taskset(&taskset);
+	start->has_taskset = has_taskset;
+	start->taskset = (ProtobufCBinaryData){cpu_mask_size(&taskset), taskset.bytes};
+	if (has_taskset && scheduling_is_real_time((uint32_t)sched_getscheduler(0)))
+		(void)cpu_mask_widen();
+}
+
 static void set_inherited(struct parts *p)
 {
 	mode_t mask = umask(0);
@@ -139,8 +153,7 @@ static void set_inherited(struct parts *p)
 	p->spec.umask = mask;
 	p->spec.has_nice = true;
 	p->spec.nice = getpriority(PRIO_PROCESS, 0);
-	p->start.has_taskset = cpu_mask_get_taskset(&p->taskset);
-	p->start.taskset = (ProtobufCBinaryData){cpu_mask_size(&p->taskset), p->taskset.bytes};
+	set_taskset(&p->start);
 	p->spec.has_cwd = true;
 	p->spec.cwd.data = (uint8_t *)p->cwd;
 	p->spec.cwd.len = strlen(p->cwd);

@@ -13,6 +13,7 @@ struct parts {
 	Mosix__JobStart start;
 	Mosix__JobSpec spec;
 	Mosix__Split split;
+	Mosix__Scheduling scheduling;
 	Mosix__StdioKind stdio[3];
 	ProtobufCBinaryData command;
 	Mosix__Descriptor fds[TIES_FDS_MAX], *fd_list[TIES_FDS_MAX];
@@ -118,6 +119,13 @@ Mosix__JobStart *split_request_new(const struct job_copy *root, const struct std
 	if (!root->init || proc_stat(root->init, &init) < 0)
 		return NULL;
 	make_child(&p.spec);
+	/* The process has a policy and an I/O class of its own, which its move keeps. */
+	if (root->spec->scheduling) {
+		mosix__scheduling__init(&p.scheduling);
+		p.scheduling.has_taskset = root->spec->scheduling->has_taskset;
+		p.scheduling.taskset = root->spec->scheduling->taskset;
+		p.spec.scheduling = &p.scheduling;
+	}
 	set_descriptors(&p, &c->plan);
 	set_process(&p, c);
 	set_terminal(&p, stdio, c->group);
