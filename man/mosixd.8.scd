@@ -110,12 +110,12 @@ home's decision.
 Jobs run in _mosix-jobs.service_, which _mosixd.service_ starts. Stopping or restarting either unit
 does not end them. *mosixd* sets the CPU weight of that unit, so that niced jobs give way to the
 programs of the node's users. Each job has its own memory cgroup there, which gives its size and lets
-*systemd-oomd*(8) choose it.
+*systemd-oomd*(8) choose it. *MemoryMax=* and *CPUQuota=* on that unit make the node smaller.
 
 Jobs run in _mosixd.service_ instead, without these advantages:
 
-- if you have limited that unit or _system.slice_, as with *MemoryMax=*, *CPUQuota=* or
-  *AllowedCPUs=*, so that the limit covers the jobs;
+- if you have limited _mosixd.service_ or _system.slice_, as with *MemoryMax=*, *CPUQuota=* or
+  *AllowedCPUs=*, or have given that service a weight, so that this covers the jobs;
 - if _mosix-jobs.service_ does not run. Stop it and then mask it if other settings of
   _mosixd.service_, such as *IPAddressDeny=*, are to cover the jobs. Keep that order, because
   systemd kills all processes of a masked unit when it stops;

@@ -99,7 +99,7 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *memory* = _MIB_
 	Beyond this much memory, the kernel's OOM killer ends processes. Jobs under this limit get
-	no swap, and so cannot exceed it there. Default: 0 (no limit).
+	no swap, beyond what they had when it was set. Default: 0 (no limit).
 
 *processes* = _N_
 	The maximum number of processes and threads. Each job's *mosix-init* and *mosix-parent*

@@ -135,6 +135,16 @@ int cgroup_limits_find(struct limits *l, const char *root)
 	return 0;
 }
 
+void cgroup_limits_add(struct limits *l, const char *dir)
+{
+	struct limits_chain *c = &l->v2;
+
+	if (!c->count || c->count == LIMITS_LEVELS)
+		return;
+	memmove(&c->dirs[1], &c->dirs[0], c->count++ * sizeof(c->dirs[0]));
+	snprintf(c->dirs[0], sizeof(c->dirs[0]), "%s", dir);
+}
+
 const char *cgroup_limits_top(const struct limits *l)
 {
 	return l->v2.count ? l->v2.dirs[l->v2.count - 1] : NULL;

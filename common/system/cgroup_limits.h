@@ -34,6 +34,9 @@ struct limits {
  */
 int cgroup_limits_find(struct limits *l, const char *root);
 
+/* Also heeds the limits of the v2 cgroup @dir, which need not exist. */
+void cgroup_limits_add(struct limits *l, const char *dir);
+
 /* Returns the tightest CPU quota in 1/1000 of a CPU, or 0 if there is none. */
 uint32_t cgroup_limits_cpu(const struct limits *l);
 

@@ -18,8 +18,9 @@
 #include "daemon/base/cgroups.h"
 #include "policy/balance/weight.h"
 
-#define OVERRUN_SHARE 128 /* the kernel throttles jobs hard that are further above their ceiling \
-			   */
+#define OVERRUN_SHARE                                                              \
+	128 /* the kernel throttles jobs hard that are further above their ceiling \
+	     */
 
 struct place {
 	char unit[CGROUP_PATH_MAX]; /* "": this node has no such place */
@@ -56,10 +57,23 @@ static bool has_limit(const char *group)
 	return false;
 }
 
+static bool has_own_weight(const char *group)
+{
+	static const char *const defaults[][2] = {
+		{"cpu.weight", "100\n"}, {"cpu.idle", "0\n"}, {"io.weight", "default 100\n"}};
+	char text[32];
+
+	for (size_t i = 0; i < ARRAY_SIZE(defaults); i++)
+		if (kernel_file_read(group, defaults[i][0], text, sizeof(text)) &&
+		    strcmp(text, defaults[i][1]) != 0)
+			return true;
+	return false;
+}
+
 static bool is_top_usable(void)
 {
 	if (!*jobs.top.unit || jobs.may_have_old_helpers || has_limit(jobs.own.unit) ||
-	    has_limit(cgroup_below(jobs.own.unit, "..").s))
+	    has_own_weight(jobs.own.unit) || has_limit(cgroup_below(jobs.own.unit, "..").s))
 		return false;
 	/* systemd removes the cgroup of a unit without a process as soon as it is empty. */
 	return cgroup_pids(cgroup_below(jobs.top.unit, "main").s, NULL, 0) > 0 ||

@@ -15,7 +15,6 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/kernel_file.h"
 #include "daemon/base/jobs_cgroup.h"
@@ -85,18 +84,15 @@ static int set_limit(const char *cgroup, const struct cgroup_limit *l)
 
 /*
  * Linux limits swap apart from memory, so a limit on their sum allows none. Jobs that are in the
- * swap already keep it, because the kernel would kill them. A kernel without swap lacks these
- * files.
+ * swap already keep what they have, or the kernel would kill them. A kernel may lack these files.
  */
 static void limit_swap(const struct mosixd *d, const char *cgroup)
 {
-	char text[32];
+	char text[32] = "max";
 
-	if (!d->config.conf.user_memory)
-		(void)cgroup_write(cgroup, "memory.swap.max", "max");
-	else if (kernel_file_read(cgroup, "memory.swap.current", text, sizeof(text)) &&
-		 number_after(text, "", 10) == 0)
-		(void)cgroup_write(cgroup, "memory.swap.max", "0");
+	if (!d->config.conf.user_memory ||
+	    kernel_file_read(cgroup, "memory.swap.current", text, sizeof(text)))
+		(void)cgroup_write(cgroup, "memory.swap.max", text);
 }
 
 /* Sets as many limits as it can, and fails if one is missing. */
@@ -169,6 +165,8 @@ int user_cgroups_update(struct mosixd *d, struct err *e)
 	int result;
 
 	result = fd_opendir(AT_FDCWD, path, &dir);
+	if (result == -ENOENT) /* systemd has removed the empty group */
+		return 0;
 	if (result < 0)
 		return err_sys(e, result, "Cannot apply [users] to the jobs in %s", path);
 	while ((entry = readdir(dir))) {

@@ -44,7 +44,7 @@ static uint64_t grantable_bytes(struct mosixd *d)
 
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
 		if (!c->exit_report && !c->discarded)
-			room_mib += mib(c->rss);
+			room_mib += mib(c->rss - MIN(c->rss, copy_read_swapped_bytes(c)));
 	room_mib = MIN(room_mib, h.total_mib) * 7 / 8;
 	return (room_mib - MIN(room_mib, reserve_mib)) << 20;
 }

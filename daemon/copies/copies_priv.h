@@ -118,10 +118,10 @@ void copies_send_list(struct mosixd *d, uint32_t home);
 void copy_request_link(struct copy *c);
 
 /* usage.c */
-/* Takes a report of the guest. */
 void copy_usage_on_start(struct copy *c, const Mosix__JobSpec *spec);
 /* Call it when work on the copy begins, so that the jobs stop giving way at once. */
 void copy_usage_on_change(const struct copy *c);
+/* Takes a report of the guest. */
 void copy_usage_on_stats(struct copy *c, const Mosix__GuestStats *m);
 void copy_usage_free(struct copy *c);
 /* Runs once a second; adds what the running copies demand and use to @ret. */

@@ -7,8 +7,10 @@
 #include <time.h>
 
 #include "common/log.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/freeze_mark.h"
+#include "common/system/kernel_file.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/copies/copies_priv.h"
 
@@ -49,6 +51,16 @@ struct memory_use copy_read_memory(const struct copy *c)
 	copy_cgroup(c, group, sizeof(group));
 	count = cgroup_pids(group, pids, PIDS_MAX);
 	return memory_use_read(group, pids, MIN(count, PIDS_MAX), false);
+}
+
+uint64_t copy_read_swapped_bytes(const struct copy *c)
+{
+	char group[CGROUP_PATH_MAX + 64], text[32];
+
+	copy_cgroup(c, group, sizeof(group));
+	if (!kernel_file_read(group, "memory.swap.current", text, sizeof(text)))
+		return 0;
+	return number_after(text, "", 10);
 }
 
 bool copy_is_being_dumped(const struct copy *c)

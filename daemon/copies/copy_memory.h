@@ -19,6 +19,8 @@ uint32_t copy_reserved_mib(const struct copy *c);
 uint64_t copy_read_cpu_usec(const struct copy *c);
 /* Reads its anonymous, shared and swapped memory. */
 struct memory_use copy_read_memory(const struct copy *c);
+/* Reads only what its memory cgroup has in the swap; 0 without such a cgroup. */
+uint64_t copy_read_swapped_bytes(const struct copy *c);
 
 /* True while the guest process needs the freezer, to move or save the job. */
 bool copy_is_being_dumped(const struct copy *c);

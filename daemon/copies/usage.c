@@ -23,6 +23,7 @@
 #include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/copy_memory.h"
 #include "daemon/sample/machine.h"
 #include "policy/balance/cost.h"
 #include "policy/balance/load.h"
@@ -376,6 +377,13 @@ static void fill_files(const struct copy_usage *s, struct job_files *ret)
 	}
 }
 
+static bool is_swapping(const struct mosixd *d)
+{
+	const struct sample_headroom h = sample_least_headroom(d);
+
+	return sample_details(d)->swap_total && h.free_mib < h.total_mib / 4;
+}
+
 void copy_usage_facts(struct copy *c, struct job_facts *ret)
 {
 	const struct copy_usage *s = usage_of(c);
@@ -392,6 +400,8 @@ void copy_usage_facts(struct copy *c, struct job_facts *ret)
 	ret->flags =
 		(s->listens ? JOB_LISTENS : 0) | (s->inquires ? JOB_INQUIRES : 0) | s->child_flag;
 	ret->memory = clamp32((s->rss + (1u << 20) - 1) >> 20);
+	if (is_swapping(c->d))
+		ret->swapped = MIN(ret->memory, mib(copy_read_swapped_bytes(c)));
 	ret->growth = clamp32(s->growth >> 20);
 	ret->copyable = c->d->config.conf.live_moves ? clamp32(s->copyable >> 20) : 0;
 	ret->written = clamp32(s->written >> 20);

@@ -390,13 +390,16 @@ static bool is_decision_due(const struct memory_guard *g, uint32_t free_mib, int
 		now >= g->decided_ms + (g->has_frozen ? FROZEN_MS : TICK_MS));
 }
 
-static struct sample_headroom read_headroom(const struct mosixd *d)
+/* Jobs under [users] memory get no swap. */
+static struct sample_headroom read_headroom(struct mosixd *d)
 {
 	const struct sample_headroom h = sample_read_headroom(d);
 
-	/* Jobs under that limit get no swap. */
-	if (d->config.conf.user_memory)
-		return (struct sample_headroom){.total_mib = h.total_mib, .free_mib = h.free_mib};
+	for (const struct copy *c = copies_first(d); c && d->config.conf.user_memory;
+	     c = c->hh.next)
+		if (c->in_user_cgroup)
+			return (struct sample_headroom){.total_mib = h.total_mib,
+							.free_mib = h.free_mib};
 	return h;
 }
 

@@ -107,12 +107,16 @@ static int open_node(struct mosixd *d)
 		.is_job_process = is_of_job,
 	};
 	const struct sample_of_jobs none = {0};
+	char jobs_unit[CGROUP_PATH_MAX];
 	struct sample_reading r;
 	int ret;
 
 	ret = sample_node_open(&s->node, &c);
 	if (ret < 0)
 		return ret;
+	memcpy(jobs_unit, d->cgroup, sizeof(jobs_unit));
+	if (cgroup_to_jobs_unit(jobs_unit))
+		cgroup_limits_add(&s->node.limits, jobs_unit);
 	/* The first sample gives the sizes; rates need the next one. */
 	s->sampled_ns = clock_nsec();
 	sample_node_read(&s->node, s->sampled_ns, &none, &r);

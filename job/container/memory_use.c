@@ -15,14 +15,15 @@ static uint64_t bytes_after(const char *text, const char *key)
 	return number_after(text, key, 10) << 10;
 }
 
-static void add_process(struct memory_use *m, pid_t pid, bool with_files)
+/* Returns a bound on its shared memory that is in the swap, which no process shows. */
+static uint64_t add_process(struct memory_use *m, pid_t pid, bool with_files)
 {
 	_cleanup_free_ char *text = NULL;
-	uint64_t swapped, bytes;
+	uint64_t swapped, bytes, known;
 	struct proc_stat st;
 
 	if (proc_read(pid, "status", &text) < 0)
-		return;
+		return 0;
 	swapped = bytes_after(text, "\nVmSwap:");
 	bytes = swapped + bytes_after(text, "\nRssAnon:") + bytes_after(text, "\nRssShmem:");
 	if (with_files)
@@ -32,12 +33,17 @@ static void add_process(struct memory_use *m, pid_t pid, bool with_files)
 	m->least_bytes = MAX(m->least_bytes, bytes);
 	if (swapped && proc_stat(pid, &st) == 0)
 		m->faults += st.faults;
+	known = bytes_after(text, "\nVmData:") + bytes_after(text, "\nVmStk:") +
+		bytes_after(text, "\nVmExe:") + bytes_after(text, "\nVmLib:") +
+		bytes_after(text, "\nRssShmem:");
+	return MAX(bytes_after(text, "\nVmSize:"), known) - known;
 }
 
 /* Returns false if @cgroup has no memory controller. */
-static bool correct_by_cgroup(struct memory_use *m, const char *cgroup, bool with_files)
+static bool correct_by_cgroup(struct memory_use *m, const char *cgroup, bool with_files,
+			      uint64_t unseen_most)
 {
-	uint64_t swapped = 0, bytes, shmem;
+	uint64_t swapped = 0, bytes, shmem, unseen;
 	char text[4096];
 
 	if (kernel_file_read(cgroup, "memory.swap.current", text, sizeof(text)))
@@ -46,6 +52,10 @@ static bool correct_by_cgroup(struct memory_use *m, const char *cgroup, bool wit
 		return false;
 	/* A page that is in both places counts as resident. */
 	swapped -= MIN(swapped, kernel_file_number(text, "swapcached"));
+	unseen = MIN(unseen_most, swapped - MIN(swapped, m->swapped_bytes));
+	m->bytes += unseen;
+	m->swapped_bytes += unseen;
+	m->faults = swapped ? kernel_file_number(text, "pgmajfault") : 0;
 	shmem = kernel_file_number(text, "shmem");
 	bytes = swapped + kernel_file_number(text, "anon") +
 		MAX(shmem, with_files ? kernel_file_number(text, "file_mapped") : 0);
@@ -59,10 +69,11 @@ static bool correct_by_cgroup(struct memory_use *m, const char *cgroup, bool wit
 struct memory_use memory_use_read(const char *cgroup, const pid_t *pids, int count, bool with_files)
 {
 	struct memory_use m = {0};
+	uint64_t unseen_most = 0;
 
 	for (int i = 0; i < count; i++)
-		add_process(&m, pids[i], with_files);
-	m.is_sum = !correct_by_cgroup(&m, cgroup, with_files);
+		unseen_most += add_process(&m, pids[i], with_files);
+	m.is_sum = !correct_by_cgroup(&m, cgroup, with_files, unseen_most);
 	return m;
 }
 

@@ -17,7 +17,7 @@ struct memory_use {
 	uint64_t bytes;
 	uint64_t swapped_bytes; /* of those */
 	uint64_t least_bytes;   /* of its largest process */
-	uint64_t faults;        /* major faults of the processes that have swapped pages */
+	uint64_t faults;        /* major faults; 0 while nothing is swapped */
 	bool is_sum; /* it has no memory cgroup, so shared pages count for each process */
 };
 

@@ -76,7 +76,8 @@ struct job_facts {
 	uint32_t flags;    /* enum job_flag */
 	uint32_t demand;   /* runnable tasks in 1/1000, smoothed */
 	uint32_t used;     /* CPUs that it gets, in 1/1000, smoothed */
-	uint32_t memory;   /* MiB resident */
+	uint32_t memory;   /* MiB */
+	uint32_t swapped;  /* MiB of that; known only while the node is short of memory */
 	uint32_t growth;   /* MiB/s, smoothed; 0 if it shrinks */
 	uint32_t copyable; /* MiB that a move can copy while the job runs; 0 if not known */
 	uint32_t written;  /* MiB of copyable that it changes within a second */

@@ -56,7 +56,8 @@ static double room_for(const struct pressure *p, const struct job_facts *j)
 /* Returns the MiB above the reserve in @seconds, if @j leaves. */
 static double room_without(const struct pressure *p, const struct job_facts *j, double seconds)
 {
-	return room_for(p, j) + job_memory_needed(j) - (p->growth - j->growth) * seconds;
+	return room_for(p, j) + job_memory_needed(j) - j->swapped -
+	       (p->growth - j->growth) * seconds;
 }
 
 /*
@@ -70,7 +71,7 @@ static double usher_merit(const struct balance *b, const struct pressure *p,
 
 	if (room_without(p, j, AHEAD) >= 0)
 		return 1e9 / (1 + seconds);
-	return (j->memory + j->growth * AHEAD) / (1 + seconds);
+	return (j->memory - j->swapped + j->growth * AHEAD) / (1 + seconds);
 }
 
 /* Returns true if @j must start to leave now to be gone before memory runs out. */

@@ -56,15 +56,25 @@ static uint64_t room_mib(const struct shortage_view *v, const struct swap_view *
 
 static bool is_in_line(const struct tenant *t, int64_t now_ms)
 {
-	return t->size_mib >= SHORTAGE_SMALL_MIB && t->state != TENANT_FROZEN && !t->is_held &&
-	       !t->is_leaving && (t->awaits_turn || t->is_busy || now_ms < t->busy_ms + ACTIVE_MS);
+	if (t->state == TENANT_FROZEN || t->is_held || t->is_leaving)
+		return false;
+	return t->awaits_turn || (t->size_mib >= SHORTAGE_SMALL_MIB &&
+				  (t->is_busy || now_ms < t->busy_ms + ACTIVE_MS));
+}
+
+/* Like shortage_compare_urgency(), but a job keeps an overdue turn for a while. */
+static int compare_claims(const struct tenant *a, const struct tenant *b, int64_t now_ms)
+{
+	const int kept = (now_ms < a->keeps_turn_ms) - (now_ms < b->keeps_turn_ms);
+
+	return kept ? kept : shortage_compare_urgency(a, b);
 }
 
 /* Among equals, the one goes first that needs the least from the disk. */
-static bool is_before(const struct tenant *a, const struct tenant *b)
+static bool is_before(const struct tenant *a, const struct tenant *b, int64_t now_ms)
 {
-	if (shortage_compare_urgency(a, b))
-		return shortage_compare_urgency(a, b) > 0;
+	if (compare_claims(a, b, now_ms))
+		return compare_claims(a, b, now_ms) > 0;
 	if (a->turn_ms != b->turn_ms)
 		return a->awaits_turn ? a->turn_ms < b->turn_ms : a->turn_ms > b->turn_ms;
 	return (uint64_t)resident_mib(a) * b->size_mib > (uint64_t)resident_mib(b) * a->size_mib;
@@ -79,7 +89,7 @@ static struct tenant *take_next(const struct shortage_view *v, bool waits)
 		struct tenant *t = v->tenants[i];
 
 		if (!t->is_seen && t->awaits_turn == waits && is_in_line(t, v->now_ms) &&
-		    (!next || is_before(t, next)))
+		    (!next || is_before(t, next, v->now_ms)))
 			next = t;
 	}
 	if (next)
@@ -93,11 +103,27 @@ static void give_turn(struct tenant *t, int64_t now_ms)
 	t->busy_ms = t->turn_ms = now_ms;
 }
 
-/* The running jobs may be waiting for it, or never end. */
-static bool is_overdue(const struct swapping *s, const struct tenant *t, int64_t now_ms)
+/* The running jobs may never end, or be waiting for the job that has waited longest. */
+static void give_overdue_turn(struct swapping *s, const struct shortage_view *v)
 {
-	return now_ms >= MAX(t->frozen_ms, s->turned_ms) +
-				 MAX(TURN_LEAST_MS, (int64_t)t->size_mib * TURN_MS_PER_MIB);
+	struct tenant *longest = NULL;
+	int64_t patience_ms;
+
+	for (size_t i = 0; i < v->count; i++) {
+		struct tenant *t = v->tenants[i];
+
+		if (t->awaits_turn && is_in_line(t, v->now_ms) &&
+		    (!longest || t->frozen_ms < longest->frozen_ms))
+			longest = t;
+	}
+	if (!longest)
+		return;
+	patience_ms = MAX(TURN_LEAST_MS, (int64_t)longest->size_mib * TURN_MS_PER_MIB);
+	if (v->now_ms < MAX(longest->frozen_ms, s->turned_ms) + patience_ms)
+		return;
+	give_turn(longest, v->now_ms);
+	longest->keeps_turn_ms = v->now_ms + patience_ms / 4;
+	s->turned_ms = v->now_ms;
 }
 
 /* Returns true if any job still waits. */
@@ -138,16 +164,16 @@ void swapping_decide(struct swapping *s, const struct shortage_view *v, const st
 		first = first ? first : t;
 	}
 	while ((t = take_next(v, true))) {
-		const bool fits = !first || taken + t->size_mib + floor * 5 / 4 <= room;
+		const bool fits = !first || t->size_mib < SHORTAGE_SMALL_MIB ||
+				  taken + t->size_mib + floor * 5 / 4 <= room;
 
-		if (!fits && shortage_compare_urgency(t, first) <= 0 &&
-		    !is_overdue(s, t, v->now_ms))
+		if (!fits && compare_claims(t, first, v->now_ms) <= 0)
 			continue;
-		s->turned_ms = fits ? s->turned_ms : v->now_ms;
 		taken += t->size_mib;
 		first = first && fits ? first : t;
 		give_turn(t, v->now_ms);
 	}
+	give_overdue_turn(s, v);
 }
 
 uint64_t swapping_ceiling_mib(const struct swapping *s, const struct shortage_view *v,

@@ -48,7 +48,14 @@ unit_is_back() {
 	starts_in $own
 }
 
+idle_restart() {
+	wait_for 20 lab sh n2 sh -c 'systemctl reset-failed mosix-jobs; systemctl restart mosix-jobs; ! test -e /sys/fs/cgroup/mosix-jobs.service/jobs'
+	lab sh n2 systemctl reload mosixd
+	starts_in $top
+}
+
 try "jobs run in their own unit" wait_for 20 starts_in $top
+try "the daemon makes their cgroup again if systemd has removed it" idle_restart
 try "a job survives the death of the unit's process" survives anchor_killed
 try "… and a restart of the unit" survives lab sh n2 systemctl restart mosix-jobs
 try "… and its end" survives unit_masked

@@ -3,11 +3,13 @@
  * sweeps MIB ROUNDS [CHILDREN]: a job that needs all its memory all the time. It fills MIB, and
  * then checks and changes each page in every round. Prints "full", and at last "right". With 0
  * rounds it waits for the file "go" and makes one; so many idle CHILDREN share its memory
- * meanwhile.
+ * meanwhile. With the
+ * variable SHARED, that is shared memory.
  */
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 struct page {
@@ -31,8 +33,9 @@ int main(int argc, char **argv)
 	const uint64_t count = argument(argc, argv, 1) * 256, rounds = argument(argc, argv, 2);
 	static volatile struct page *pages;
 
-	pages = malloc((count + 1) * sizeof(*pages));
-	if (!pages)
+	pages = mmap(NULL, (count + 1) * sizeof(*pages), PROT_READ | PROT_WRITE,
+		     MAP_ANONYMOUS | (getenv("SHARED") ? MAP_SHARED : MAP_PRIVATE), -1, 0);
+	if (pages == MAP_FAILED)
 		return 2;
 	for (uint64_t i = 0; i < count; i++)
 		pages[i].stamp = ~i;

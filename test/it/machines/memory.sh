@@ -92,6 +92,9 @@ limit_kept() {
 	wait_for 60 runs_in system.slice/mosixd.service
 	on 1 systemctl set-property --runtime mosixd MemoryMax=infinity
 	wait_for 60 runs_in mosix-jobs.service
+	on 1 systemctl set-property --runtime mosix-jobs MemoryMax=300M
+	wait_for 60 on 1 sh -c "mosixctl metrics | grep -x 'mosix_memory_size_bytes $((300 << 20))'"
+	on 1 systemctl set-property --runtime mosix-jobs MemoryMax=infinity
 }
 
 # ---------------------------------------------------------------- the size of a job
@@ -109,14 +112,16 @@ shared_drained() {
 	says right out
 }
 
-swapped_counted() {
+is_stopped() { assert_eq "$(field state)" stopped; }
+swapped_counted() { # [VARIABLE=VALUE]
 	local id
-	id=$(as_alice 1 'mosix-run -d -h -o out sweeps 100 0')
+	id=$(as_alice 1 "${1:-} mosix-run -d -h -o out sweeps 100 0")
 	wait_for 100 says full out
 	on 1 sh -c 'echo 90M >$0/memory.reclaim' $jobs_group
 	assert_between $(($(on 1 cat $jobs_group/memory.swap.current) >> 20)) 80 105 "MiB in the swap"
-	on 1 sh -c 'mosixctl kill -STOP $0 && mosixctl kill -CONT $0' "$id" # it reports these at once
-	wait_for 100 size_is 100 115
+	on 1 mosixctl kill -STOP "$id" # the report of the stop has a new size
+	wait_for 100 is_stopped
+	size_is 100 115
 }
 
 # ---------------------------------------------------------------- shortage

@@ -164,6 +164,37 @@ static void test_no_job_waits_for_ever(void **state)
 		assert_in_range(100000 - node.jobs[i].work_ms / 1000, 550, 750);
 }
 
+/* None fits, so count the time in which each may run. The last is larger, and less urgent. */
+static void test_last_in_line_gets_turns(void **state)
+{
+	struct model *last;
+	int64_t seconds = 0;
+
+	add(4000, 1);
+	add(4000, 1);
+	last = add(4400, 1);
+	last->t.need.priority = -1;
+	for (int i = 0; i < 6000; i++) {
+		pass(1);
+		seconds += !last->t.awaits_turn;
+	}
+	assert_in_range(seconds, 400, 1000);
+}
+
+/* As when somebody kills the large child of a frozen script. */
+static void test_job_that_shrinks_goes_on(void **state)
+{
+	struct model *b;
+
+	add(600, 100);
+	b = add(600, 100);
+	pass(5);
+	assert_true(b->t.awaits_turn);
+	b->t.size_mib = 1;
+	pass(1);
+	assert_false(b->t.awaits_turn);
+}
+
 static void test_urgent_job_goes_first(void **state)
 {
 	struct model *a = add(600, 100), *b = add(600, 100);
@@ -231,6 +262,8 @@ int main(void)
 		cmocka_unit_test_setup(test_job_that_is_too_large_runs, reset),
 		cmocka_unit_test_setup(test_idle_job_gives_up_its_turn, reset),
 		cmocka_unit_test_setup(test_no_job_waits_for_ever, reset),
+		cmocka_unit_test_setup(test_last_in_line_gets_turns, reset),
+		cmocka_unit_test_setup(test_job_that_shrinks_goes_on, reset),
 		cmocka_unit_test_setup(test_urgent_job_goes_first, reset),
 		cmocka_unit_test_setup(test_user_takes_over_freeze, reset),
 		cmocka_unit_test_setup(test_ceiling_goes_before_swap_is_full, reset),
