@@ -1,70 +1,219 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads CPU features from /proc/cpuinfo and XCR0, and compares them. See cpu_features.h. */
+/*
+ * Reads CPU features as programs do, from CPUID and XCR0, and compares them; see cpu_features.h.
+ * /proc/cpuinfo would not do: the kernel hides flags there that programs still find.
+ */
 #include "ckpt/process/cpu_features.h"
 
 #include <cpuid.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
+#include <sys/param.h>
 
-#include "common/cleanup.h"
+#include "common/array.h"
 #include "common/fail_point.h"
-#include "common/fd.h"
 #include "common/word_list.h"
 
-#define CPUINFO_MAX (16u << 20)
-#define XSAVE_LEAF 0xd /* of the instruction CPUID */
-#define NAMED_MAX 8    /* most missing flags that a message names */
+#define NAMED_MAX 8 /* most missing flags that a message names */
+
+#define XSAVE_LEAF 0xdu
+#define XSAVE_LEGACY_SIZE 576u /* x87, SSE and the header */
+#define AMD_LEAVES 0x80000000u
+#define VIA_LEAVES 0xc0000000u
+#define KERNEL_ALLOWS_FSGSBASE 0x2u /* in AT_HWCAP2 */
 
 /*
- * The flags that stand for instructions of programs. All other flags describe the firmware, the
- * kernel or the hypervisor. Each kernel adds some of those, so only this list can be complete.
+ * Older releases compare the flags of /proc/cpuinfo. A feature that Linux 6.7 does not show there
+ * gets this prefix, so that they ignore it. Every list from CPUID has the flag FROM_CPUID.
  */
-static const char *const instruction_families[] = {"3dnow", "amx", "apx", "avx", "bmi",
-						   "fma",   "mmx", "sse", NULL};
-static const char *const instruction_flags[] = {
-	"abm",       "ace2_en",     "ace_en",    "adx",       "aes",        "clflush", "clflushopt",
-	"clwb",      "clzero",      "cmov",      "cmpccxadd", "cx16",       "cx8",     "f16c",
-	"fpu",       "fsgsbase",    "fxsr",      "gfni",      "hle",        "lahf_lm", "lm",
-	"lwp",       "misalignsse", "movbe",     "movdir64b", "movdiri",    "movrs",   "mpx",
-	"mwaitx",    "ospke",       "pclmulqdq", "phe_en",    "pmm_en",     "pni",     "popcnt",
-	"rdpid",     "rdpru",       "rdrand",    "rdseed",    "rdtscp",     "rng_en",  "rtm",
-	"serialize", "sha512",      "sha_ni",    "sm3",       "sm4",        "ssse3",   "syscall",
-	"tbm",       "tsc",         "tsxldtrk",  "vaes",      "vpclmulqdq", "waitpkg", "xgetbv1",
-	"xop",       "xsave",       "xsavec",    "xsaveopt",  NULL};
+#define UNSHOWN "x86_"
+#define FROM_CPUID UNSHOWN "64"
+
+enum cpuid_register { EAX, EBX, ECX, EDX };
+
+/* The features that stand for instructions of programs. */
+static const struct feature {
+	const char *name;
+	uint32_t leaf;
+	uint8_t subleaf, reg, bit;
+	uint64_t sets; /* it is usable only if the kernel saves these registers */
+} features[] = {
+	{"fpu", 1, 0, EDX, 0, 0},
+	{"tsc", 1, 0, EDX, 4, 0},
+	{"cx8", 1, 0, EDX, 8, 0},
+	{"cmov", 1, 0, EDX, 15, 0},
+	{"clflush", 1, 0, EDX, 19, 0},
+	{"mmx", 1, 0, EDX, 23, 0},
+	{"fxsr", 1, 0, EDX, 24, 0},
+	{"sse", 1, 0, EDX, 25, 0},
+	{"sse2", 1, 0, EDX, 26, 0},
+	{"pni", 1, 0, ECX, 0, 0},
+	{"pclmulqdq", 1, 0, ECX, 1, 0},
+	{"ssse3", 1, 0, ECX, 9, 0},
+	{"fma", 1, 0, ECX, 12, XCR0_AVX},
+	{"cx16", 1, 0, ECX, 13, 0},
+	{"sse4_1", 1, 0, ECX, 19, 0},
+	{"sse4_2", 1, 0, ECX, 20, 0},
+	{"movbe", 1, 0, ECX, 22, 0},
+	{"popcnt", 1, 0, ECX, 23, 0},
+	{"aes", 1, 0, ECX, 25, 0},
+	{"xsave", 1, 0, ECX, 26, XCR0_SSE},
+	{"avx", 1, 0, ECX, 28, XCR0_AVX},
+	{"f16c", 1, 0, ECX, 29, XCR0_AVX},
+	{"rdrand", 1, 0, ECX, 30, 0},
+	{"bmi1", 7, 0, EBX, 3, 0},
+	{"hle", 7, 0, EBX, 4, 0},
+	{"avx2", 7, 0, EBX, 5, XCR0_AVX},
+	{"bmi2", 7, 0, EBX, 8, 0},
+	{"rtm", 7, 0, EBX, 11, 0},
+	{"mpx", 7, 0, EBX, 14, XCR0_MPX},
+	{"avx512f", 7, 0, EBX, 16, XCR0_AVX512},
+	{"avx512dq", 7, 0, EBX, 17, XCR0_AVX512},
+	{"rdseed", 7, 0, EBX, 18, 0},
+	{"adx", 7, 0, EBX, 19, 0},
+	{"avx512ifma", 7, 0, EBX, 21, XCR0_AVX512},
+	{"clflushopt", 7, 0, EBX, 23, 0},
+	{"clwb", 7, 0, EBX, 24, 0},
+	{"avx512pf", 7, 0, EBX, 26, XCR0_AVX512},
+	{"avx512er", 7, 0, EBX, 27, XCR0_AVX512},
+	{"avx512cd", 7, 0, EBX, 28, XCR0_AVX512},
+	{"sha_ni", 7, 0, EBX, 29, 0},
+	{"avx512bw", 7, 0, EBX, 30, XCR0_AVX512},
+	{"avx512vl", 7, 0, EBX, 31, XCR0_AVX512},
+	{"avx512vbmi", 7, 0, ECX, 1, XCR0_AVX512},
+	{"ospke", 7, 0, ECX, 4, 0},
+	{"waitpkg", 7, 0, ECX, 5, 0},
+	{"avx512_vbmi2", 7, 0, ECX, 6, XCR0_AVX512},
+	{"gfni", 7, 0, ECX, 8, 0},
+	{"vaes", 7, 0, ECX, 9, XCR0_AVX},
+	{"vpclmulqdq", 7, 0, ECX, 10, XCR0_AVX},
+	{"avx512_vnni", 7, 0, ECX, 11, XCR0_AVX512},
+	{"avx512_bitalg", 7, 0, ECX, 12, XCR0_AVX512},
+	{"avx512_vpopcntdq", 7, 0, ECX, 14, XCR0_AVX512},
+	{"rdpid", 7, 0, ECX, 22, 0},
+	{"movdiri", 7, 0, ECX, 27, 0},
+	{"movdir64b", 7, 0, ECX, 28, 0},
+	{"avx512_4vnniw", 7, 0, EDX, 2, XCR0_AVX512},
+	{"avx512_4fmaps", 7, 0, EDX, 3, XCR0_AVX512},
+	{"avx512_vp2intersect", 7, 0, EDX, 8, XCR0_AVX512},
+	{"serialize", 7, 0, EDX, 14, 0},
+	{"tsxldtrk", 7, 0, EDX, 16, 0},
+	{"amx_bf16", 7, 0, EDX, 22, XCR0_AMX},
+	{"avx512_fp16", 7, 0, EDX, 23, XCR0_AVX512},
+	{"amx_tile", 7, 0, EDX, 24, XCR0_AMX},
+	{"amx_int8", 7, 0, EDX, 25, XCR0_AMX},
+	{UNSHOWN "sha512", 7, 1, EAX, 0, XCR0_AVX},
+	{UNSHOWN "sm3", 7, 1, EAX, 1, XCR0_AVX},
+	{UNSHOWN "sm4", 7, 1, EAX, 2, XCR0_AVX},
+	{UNSHOWN "rao_int", 7, 1, EAX, 3, 0},
+	{"avx_vnni", 7, 1, EAX, 4, XCR0_AVX},
+	{"avx512_bf16", 7, 1, EAX, 5, XCR0_AVX512},
+	{UNSHOWN "cmpccxadd", 7, 1, EAX, 7, 0},
+	{UNSHOWN "amx_fp16", 7, 1, EAX, 21, XCR0_AMX},
+	{UNSHOWN "avx_ifma", 7, 1, EAX, 23, XCR0_AVX},
+	{UNSHOWN "movrs", 7, 1, EAX, 31, 0},
+	{UNSHOWN "avx_vnni_int8", 7, 1, EDX, 4, XCR0_AVX},
+	{UNSHOWN "avx_ne_convert", 7, 1, EDX, 5, XCR0_AVX},
+	{UNSHOWN "amx_complex", 7, 1, EDX, 8, XCR0_AMX},
+	{UNSHOWN "avx_vnni_int16", 7, 1, EDX, 10, XCR0_AVX},
+	{UNSHOWN "avx10", 7, 1, EDX, 19, XCR0_AVX512},
+	{UNSHOWN "apx", 7, 1, EDX, 21, XCR0_APX},
+	{"xsaveopt", XSAVE_LEAF, 1, EAX, 0, XCR0_SSE},
+	{"xsavec", XSAVE_LEAF, 1, EAX, 1, XCR0_SSE},
+	{"xgetbv1", XSAVE_LEAF, 1, EAX, 2, XCR0_SSE},
+	{"lahf_lm", AMD_LEAVES + 1, 0, ECX, 0, 0},
+	{"abm", AMD_LEAVES + 1, 0, ECX, 5, 0},
+	{"sse4a", AMD_LEAVES + 1, 0, ECX, 6, 0},
+	{"misalignsse", AMD_LEAVES + 1, 0, ECX, 7, 0},
+	{"3dnowprefetch", AMD_LEAVES + 1, 0, ECX, 8, 0},
+	{"xop", AMD_LEAVES + 1, 0, ECX, 11, XCR0_AVX},
+	{"lwp", AMD_LEAVES + 1, 0, ECX, 15, 0},
+	{"fma4", AMD_LEAVES + 1, 0, ECX, 16, XCR0_AVX},
+	{"tbm", AMD_LEAVES + 1, 0, ECX, 21, 0},
+	{"mwaitx", AMD_LEAVES + 1, 0, ECX, 29, 0},
+	{"syscall", AMD_LEAVES + 1, 0, EDX, 11, 0},
+	{"mmxext", AMD_LEAVES + 1, 0, EDX, 22, 0},
+	{"rdtscp", AMD_LEAVES + 1, 0, EDX, 27, 0},
+	{"lm", AMD_LEAVES + 1, 0, EDX, 29, 0},
+	{"3dnowext", AMD_LEAVES + 1, 0, EDX, 30, 0},
+	{"3dnow", AMD_LEAVES + 1, 0, EDX, 31, 0},
+	{"clzero", AMD_LEAVES + 8, 0, EBX, 0, 0},
+	{"rdpru", AMD_LEAVES + 8, 0, EBX, 4, 0},
+	{"rng_en", VIA_LEAVES + 1, 0, EDX, 3, 0},
+	{"ace_en", VIA_LEAVES + 1, 0, EDX, 7, 0},
+	{"ace2_en", VIA_LEAVES + 1, 0, EDX, 9, 0},
+	{"phe_en", VIA_LEAVES + 1, 0, EDX, 11, 0},
+	{"pmm_en", VIA_LEAVES + 1, 0, EDX, 13, 0},
+};
+
+/* Older releases send every flag of their kernel, and newer ones may know further features. */
+static const char *const instruction_families[] = {"amx", "apx", "avx", UNSHOWN, NULL};
 
 static int compare_flags(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static bool is_instruction_flag(const char *flag)
+/* ------------------------------------------------------------------ this node */
+
+/* Returns 0 for a leaf that the CPU lacks, for which it would repeat another one. */
+static uint32_t read_cpuid(uint32_t leaf, uint32_t subleaf, enum cpuid_register reg)
 {
-	return word_list_has_prefix_of(instruction_families, flag) ||
-	       word_list_has(instruction_flags, flag);
+	const uint32_t first = leaf & 0xffff0000;
+	uint32_t v[4];
+
+	__cpuid_count(first, 0, v[EAX], v[EBX], v[ECX], v[EDX]);
+	if (leaf > v[EAX] || v[EAX] - first > 0xff)
+		return 0;
+	__cpuid_count(leaf, subleaf, v[EAX], v[EBX], v[ECX], v[EDX]);
+	return v[reg];
 }
 
-/* ------------------------------------------------------------------ reading */
-
+/* A hypervisor takes long to answer CPUID, and these are asked while a job stands still. */
 uint64_t cpu_xcr0(void)
 {
-	unsigned int a, b, c, d;
+	static uint32_t low, high;
 
-	if (!__get_cpuid(1, &a, &b, &c, &d) || !(c & bit_OSXSAVE))
-		return 0;
-	__asm__ volatile("xgetbv" : "=a"(a), "=d"(d) : "c"(0));
-	return (uint64_t)d << 32 | a | TEST_NUMBER("node/more-registers", 0);
+	if (!low && read_cpuid(1, 0, ECX) & bit_OSXSAVE)
+		__asm__ volatile("xgetbv" : "=a"(low), "=d"(high) : "c"(0));
+	return (uint64_t)high << 32 | (low & ~TEST_NUMBER("node/fewer-registers", 0));
 }
 
-static uint32_t read_xsave_size(void)
+uint32_t cpu_xsave_size(void)
 {
-	unsigned int a, b, c, d;
+	static uint32_t size;
 
-	if (cpu_xcr0() && __get_cpuid_count(XSAVE_LEAF, 0, &a, &b, &c, &d))
-		return TEST_NUMBER("node/xsave-size", b);
-	return 0;
+	if (!size && cpu_xcr0())
+		size = read_cpuid(XSAVE_LEAF, 0, EBX);
+	return TEST_NUMBER("node/xsave-size", size);
+}
+
+uint32_t cpu_xsave_size_for(uint64_t sets)
+{
+	static uint32_t ends[64];
+	uint32_t size = XSAVE_LEGACY_SIZE;
+
+	sets &= cpu_xcr0() & ~XCR0_SSE;
+	for (uint32_t i = 0; i < ARRAY_SIZE(ends); i++) {
+		if (!(sets >> i & 1))
+			continue;
+		if (!ends[i])
+			ends[i] = read_cpuid(XSAVE_LEAF, i, EBX) + read_cpuid(XSAVE_LEAF, i, EAX);
+		size = MAX(size, ends[i]);
+	}
+	return size;
+}
+
+/* All CPUs agree up to AVX. Behind it Intel leaves room for MPX and AMD does not. */
+bool cpu_has_layout(uint64_t sets, uint32_t size)
+{
+	sets &= ~XCR0_MPX;
+	if (sets & ~cpu_xcr0())
+		return false;
+	return !(sets & ~(XCR0_SSE | XCR0_AVX)) || cpu_xsave_size_for(sets) == size;
 }
 
 void cpu_done(struct cpu *c)
@@ -75,121 +224,141 @@ void cpu_done(struct cpu *c)
 	memset(c, 0, sizeof(*c));
 }
 
-static void remove_duplicate_flags(struct cpu *c)
+static bool is_usable(const struct feature *f, uint64_t xcr0)
 {
-	size_t n = 0;
-
-	for (size_t i = 0; i < c->flag_count; i++) {
-		if (n && strcmp(c->flags[n - 1], c->flags[i]) == 0)
-			free(c->flags[i]);
-		else
-			c->flags[n++] = c->flags[i];
-	}
-	c->flag_count = n;
+	if (strcmp(f->name, "popcnt") == 0 && TEST_NUMBER("node/fewer-instructions", 0))
+		return false;
+	/* AMD always has this one, and Linux names it even if a hypervisor does not. */
+	if (strcmp(f->name, "3dnowprefetch") == 0 && read_cpuid(0, 0, EBX) == signature_AMD_ebx)
+		return true;
+	return !(f->sets & ~xcr0) && read_cpuid(f->leaf, f->subleaf, f->reg) >> f->bit & 1;
 }
 
-static int parse_flags(struct cpu *ret, const char *line, size_t len)
+/* Copies the union of two sorted lists to @ret. The caller releases @ret even on failure. */
+static int merge_flags(char *const *a, size_t na, char *const *b, size_t nb, struct cpu *ret)
 {
-	_cleanup_free_ char *copy = strndup(line, len);
-	char *save = NULL;
-
-	ret->flags = calloc(CPU_FLAGS_MAX, sizeof(*ret->flags));
-	if (!copy || !ret->flags)
+	ret->flags = calloc(na + nb + 1, sizeof(*ret->flags));
+	if (!ret->flags)
 		return -ENOMEM;
-	for (char *p = strtok_r(copy, " \t", &save); p; p = strtok_r(NULL, " \t", &save)) {
-		if (ret->flag_count == CPU_FLAGS_MAX)
-			return -EBADMSG;
-		ret->flags[ret->flag_count] = strdup(p);
+	for (size_t i = 0, k = 0; i < na || k < nb;) {
+		int order = i == na ? 1 : -1;
+
+		if (i < na && k < nb)
+			order = strcmp(a[i], b[k]);
+		ret->flags[ret->flag_count] = strdup(order <= 0 ? a[i] : b[k]);
 		if (!ret->flags[ret->flag_count])
 			return -ENOMEM;
 		ret->flag_count++;
+		i += order <= 0;
+		k += order >= 0;
 	}
-	qsort(ret->flags, ret->flag_count, sizeof(*ret->flags), compare_flags);
-	remove_duplicate_flags(ret);
-	return 0;
-}
-
-static bool has_flag(const struct cpu *c, const char *flag)
-{
-	return bsearch(&flag, c->flags, c->flag_count, sizeof(*c->flags), compare_flags);
-}
-
-static void intersect_flags(struct cpu *c, const struct cpu *with)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < c->flag_count; i++) {
-		if (has_flag(with, c->flags[i]))
-			c->flags[n++] = c->flags[i];
-		else
-			free(c->flags[i]);
-	}
-	c->flag_count = n;
-}
-
-/* Returns the value of the next "flags : …" line at or after @p, and its length; or NULL. */
-static const char *find_flags(const char *p, size_t *ret_len)
-{
-	while (p) {
-		if (strncmp(p, "flags\t", 6) == 0 && strchr(p, ':')) {
-			p = strchr(p, ':') + 1;
-			*ret_len = strcspn(p, "\n");
-			return p;
-		}
-		p = strchr(p, '\n');
-		if (p)
-			p++;
-	}
-	return NULL;
-}
-
-int cpu_parse(struct cpu *ret, const char *cpuinfo)
-{
-	struct cpu all = {0};
-	const char *first, *p;
-	size_t first_len, len;
-	int r;
-
-	first = find_flags(cpuinfo, &first_len);
-	if (!first)
-		return -EBADMSG;
-	r = parse_flags(&all, first, first_len);
-	p = find_flags(first + first_len, &len);
-	for (; r == 0 && p; p = find_flags(p + len, &len)) {
-		struct cpu one = {0};
-
-		if (len == first_len && memcmp(p, first, len) == 0)
-			continue;
-		r = parse_flags(&one, p, len);
-		if (r == 0)
-			intersect_flags(&all, &one);
-		cpu_done(&one);
-	}
-	if (r < 0) {
-		cpu_done(&all);
-		return r;
-	}
-	*ret = all;
 	return 0;
 }
 
 int cpu_read(struct cpu *ret)
 {
-	_cleanup_free_ char *text = NULL;
-	int r;
+	struct cpu c = {.xfeatures = cpu_xcr0(), .xsave_size = cpu_xsave_size()};
+	const char *names[ARRAY_SIZE(features) + 3];
+	size_t count = 0;
 
-	r = file_read_at(AT_FDCWD, "/proc/cpuinfo", CPUINFO_MAX, &text, NULL);
-	if (r < 0)
-		return r;
-	r = cpu_parse(ret, text);
-	if (r < 0)
-		return r;
-	ret->xfeatures = cpu_xcr0();
-	ret->xsave_size = read_xsave_size();
+	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
+		if (is_usable(&features[i], c.xfeatures))
+			names[count++] = features[i].name;
+	if (getauxval(AT_HWCAP2) & KERNEL_ALLOWS_FSGSBASE)
+		names[count++] = "fsgsbase";
+	if (TEST_NUMBER("node/more-instructions", 0))
+		names[count++] = "avx_future";
+	if (TEST_NUMBER("node/adapts-registers", 1)) {
+		c.registers = CPU_REGISTERS_ADAPTABLE;
+		names[count++] = FROM_CPUID;
+	}
+	qsort(names, count, sizeof(*names), compare_flags);
+	if (merge_flags((char *const *)names, count, NULL, 0, &c) < 0) {
+		cpu_done(&c);
+		return -ENOMEM;
+	}
+	*ret = c;
 	return 0;
 }
 
-/* ------------------------------------------------------------------ comparing */
+/* ------------------------------------------------------------------ any node or job */
+
+struct cpu cpu_of_node(const Mosix__NodeInfo *info)
+{
+	return (struct cpu){
+		.xfeatures = info->xfeatures,
+		.xsave_size = info->xsave_size,
+		.registers = info->adapts_registers ? CPU_REGISTERS_ADAPTABLE : CPU_REGISTERS_FIXED,
+		.flags = info->cpu_flags,
+		.flag_count = info->n_cpu_flags,
+	};
+}
+
+static bool has_flag(const struct cpu *c, const char *flag)
+{
+	return c->flag_count &&
+	       bsearch(&flag, c->flags, c->flag_count, sizeof(*c->flags), compare_flags);
+}
+
+bool cpu_is_from_cpuid(const struct cpu *c)
+{
+	return has_flag(c, FROM_CPUID);
+}
+
+static enum cpu_registers registers_after(const struct cpu *job, const struct cpu *node)
+{
+	if (!job->flag_count || node->registers == CPU_REGISTERS_FIXED)
+		return node->registers;
+	if (job->registers == CPU_REGISTERS_ADAPTABLE && !cpu_has_same_registers(job, node))
+		return CPU_REGISTERS_ADAPTED;
+	return job->registers;
+}
+
+int cpu_add_node(struct cpu *job, const struct cpu *node)
+{
+	struct cpu sum = {
+		.xfeatures = (job->xfeatures & ~XCR0_MPX) | node->xfeatures,
+		.xsave_size = node->xsave_size ? node->xsave_size : job->xsave_size,
+		.registers = registers_after(job, node),
+	};
+
+	if (node->flag_count > CPU_FLAGS_MAX)
+		return -EPROTO;
+	if (merge_flags(job->flags, job->flag_count, node->flags, node->flag_count, &sum) < 0) {
+		cpu_done(&sum);
+		return -ENOMEM;
+	}
+	cpu_done(job);
+	*job = sum;
+	return 0;
+}
+
+static const char *without_prefix(const char *flag)
+{
+	return strncmp(flag, UNSHOWN, strlen(UNSHOWN)) == 0 ? flag + strlen(UNSHOWN) : flag;
+}
+
+/* Any CPU takes the instructions of MPX, and ignores them unless the program has turned MPX on. */
+static bool is_instruction_flag(const char *flag)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
+		if (strcmp(without_prefix(features[i].name), flag) == 0)
+			return features[i].sets != XCR0_MPX;
+	return strcmp(flag, "fsgsbase") == 0 || word_list_has_prefix_of(instruction_families, flag);
+}
+
+static bool lacks_instruction(const struct cpu *c, const char *flag)
+{
+	char unshown[64];
+
+	if (has_flag(c, flag) || !is_instruction_flag(flag))
+		return false;
+	if (without_prefix(flag) != flag)
+		return cpu_is_from_cpuid(c); /* an older node cannot tell */
+	/* A later kernel has shown it to an older release. */
+	snprintf(unshown, sizeof(unshown), UNSHOWN "%s", flag);
+	return !has_flag(c, unshown);
+}
 
 size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[CPU_LIST_MAX])
 {
@@ -203,11 +372,11 @@ size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[
 		/* Most nodes have the same list, and each start compares it. */
 		if (i < to->flag_count && strcmp(to->flags[i], f) == 0)
 			continue;
-		if (has_flag(to, f) || !is_instruction_flag(f))
+		if (!lacks_instruction(to, f))
 			continue;
 		if (missing < NAMED_MAX && len < size)
 			len += (size_t)snprintf(list + len, size - len, "%s%.32s",
-						missing ? ", " : "", f);
+						missing ? ", " : "", without_prefix(f));
 		missing++;
 	}
 	return missing;
@@ -220,38 +389,54 @@ bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b)
 	       (a->xsave_size == b->xsave_size || !a->xsave_size || !b->xsave_size);
 }
 
+static bool has_suitable_registers(const struct cpu *from, const struct cpu *to, const char *name,
+				   struct err *e)
+{
+	const uint64_t lacked = from->xfeatures & ~to->xfeatures & ~XCR0_MPX;
+	const bool is_same = cpu_has_same_registers(from, to);
+
+	if (lacked)
+		err_set(e, -ENOTSUP,
+			"Node %s does not save all CPU registers that the job may use (XCR0 lacks "
+			"0x%llx): choose another node.",
+			name, (unsigned long long)lacked);
+	else if (from->registers == CPU_REGISTERS_FIXED && !is_same)
+		err_set(e, -ENOTSUP,
+			"The CPU of node %s saves other registers (XCR0 0x%llx, %u bytes), and the "
+			"job has run under a MOSIX that is too old for that: " CPU_OWN_KIND ".",
+			name, (unsigned long long)to->xfeatures, to->xsave_size);
+	else if (to->registers == CPU_REGISTERS_FIXED &&
+		 (!is_same || from->registers == CPU_REGISTERS_ADAPTED))
+		err_set(e, -ENOTSUP,
+			"Node %s has a MOSIX that cannot adapt a job to the registers of its CPU: "
+			"upgrade it, or " CPU_OWN_KIND ".",
+			name);
+	else
+		return true;
+	return false;
+}
+
 bool cpu_is_suitable(const struct cpu *from, const struct cpu *to, const char *name, struct err *e)
 {
-	const uint64_t features = from->xfeatures & ~to->xfeatures;
 	char list[CPU_LIST_MAX];
 	const size_t missing = cpu_list_missing(from, to, list);
 
+	if (!missing)
+		return has_suitable_registers(from, to, name, e);
 	if (missing > NAMED_MAX)
 		err_set(e, -ENOTSUP,
 			"The CPU of node %s lacks %zu features that the job may use (%s, ...): "
 			"choose another node.",
 			name, missing, list);
-	else if (missing)
+	else
 		err_set(e, -ENOTSUP,
 			"The CPU of node %s lacks features that the job may use (%s): choose "
 			"another node.",
 			name, list);
-	else if (features)
-		err_set(e, -ENOTSUP,
-			"Node %s does not save all CPU registers that the job may use (XCR0 lacks "
-			"0x%llx): choose another node.",
-			name, (unsigned long long)features);
-	else if (to->xfeatures != from->xfeatures)
-		err_set(e, -ENOTSUP,
-			"The CPU of node %s has more registers than the job has room for (XCR0 "
-			"adds 0x%llx): choose a node with the job's kind of CPU.",
-			name, (unsigned long long)(to->xfeatures & ~from->xfeatures));
-	else if (!cpu_has_same_registers(from, to))
-		err_set(e, -ENOTSUP,
-			"The CPU of node %s saves its registers in %u bytes, and the job expects "
-			"%u: choose a node with the job's kind of CPU.",
-			name, to->xsave_size, from->xsave_size);
-	else
-		return true;
 	return false;
+}
+
+bool cpu_is_same_kind(const struct cpu *a, const struct cpu *b)
+{
+	return cpu_is_suitable(a, b, "", NULL) && cpu_is_suitable(b, a, "", NULL);
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads and compares the CPU features of nodes, for mosixd and `mosixctl check`. A program picks
- * its instructions when it starts, so it may move only to a node that has all of them.
+ * Reads and compares the CPU features of nodes. A program picks its instructions when it first asks
+ * the CPU, which it may do on any node. So a job may move only to a node that has the features of
+ * all nodes on which it has run.
  *
- * That node must not have more registers either. At the start, ld.so measures the area in which the
- * instruction XSAVE stores them, and it reserves that much stack whenever it binds a function. A
- * CPU with a larger area writes past the end. MOSIX calls both kinds of node unsuitable.
+ * That node may have more registers, or store them differently, if it adapts the job to that
+ * (ckpt/state/register_areas.h). Older releases neither do so nor tell their successor that it
+ * must.
  */
 #ifndef MOSIX_CKPT_PROCESS_CPU_FEATURES_H
 #define MOSIX_CKPT_PROCESS_CPU_FEATURES_H
@@ -15,27 +16,60 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "proto/mosix.pb-c.h"
 
 #define CPU_FLAGS_MAX 1024
 #define CPU_LIST_MAX 320
+#define CPU_CLASSES_MAX 32 /* different CPUs that a list of nodes describes */
 
+/* Register sets, as bits of XCR0. */
+#define XCR0_SSE UINT64_C(0x3) /* with the x87 unit */
+#define XCR0_AVX UINT64_C(0x4)
+#define XCR0_MPX UINT64_C(0x18)
+#define XCR0_AVX512 UINT64_C(0xe0)
+#define XCR0_KEYS UINT64_C(0x200)
+#define XCR0_AMX UINT64_C(0x60000)
+#define XCR0_APX UINT64_C(0x80000)
+
+/* Ends each refusal that is due to the registers, also those of older releases. Others match it. */
+#define CPU_OWN_KIND "choose a node with the job's kind of CPU"
+
+/* The journal stores these numbers. */
+enum cpu_registers {
+	CPU_REGISTERS_FIXED,     /* a node of an older release, or a job that has run on one */
+	CPU_REGISTERS_ADAPTABLE, /* any other node; a job that has known one layout */
+	CPU_REGISTERS_ADAPTED,   /* a job that has known several; so may its checkpoints */
+};
+
+/* What a node has, or a job needs. */
 struct cpu {
-	uint64_t xfeatures;  /* XCR0; 0 = no XSAVE, or not x86 */
+	uint64_t xfeatures;  /* XCR0; 0 = no XSAVE */
 	uint32_t xsave_size; /* bytes of the XSAVE area; 0 = not known */
-	char **flags;        /* as in /proc/cpuinfo, sorted, unique */
+	enum cpu_registers registers;
+	char **flags; /* sorted, unique; those that /proc/cpuinfo shows have its names */
 	size_t flag_count;
 };
 
-/* Reads this node's features. Returns 0 or a negative errno. */
+/* ------------------------------------------------------------------ this node */
+
+/* Returns 0 or -ENOMEM. */
 int cpu_read(struct cpu *ret);
 void cpu_done(struct cpu *c);
 uint64_t cpu_xcr0(void);
+uint32_t cpu_xsave_size(void);
+/* Returns how many bytes XSAVE needs here for those of the register @sets that this CPU has. */
+uint32_t cpu_xsave_size_for(uint64_t sets);
+/* True if this CPU puts the register @sets where a CPU does that needs @size bytes for them. */
+bool cpu_has_layout(uint64_t sets, uint32_t size);
 
-/*
- * Parses the text of /proc/cpuinfo and keeps the flags that all processors have. Returns 0,
- * -EBADMSG or -ENOMEM.
- */
-int cpu_parse(struct cpu *ret, const char *cpuinfo);
+/* ------------------------------------------------------------------ any node or job */
+
+/* The result borrows the flags. */
+struct cpu cpu_of_node(const Mosix__NodeInfo *info);
+/* True if @c has the flags of a release that reads CPUID. Those releases also adapt registers. */
+bool cpu_is_from_cpuid(const struct cpu *c);
+/* Notes that @job runs on @node from now on. Returns 0, -EPROTO or -ENOMEM. */
+int cpu_add_node(struct cpu *job, const struct cpu *node);
 
 /*
  * Returns how many kinds of instructions @from has and @to lacks, and names the first few in @list.
@@ -45,9 +79,11 @@ size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[
 /* True if both CPUs save the same registers in the same way, as far as that is known. */
 bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b);
 /*
- * True if a program that started on @from can continue on @to. If not, @e names the difference;
- * @name is the name of the node @to. Flags must be sorted. Only flags of instructions count.
+ * True if a job that needs @from can continue on @to. If not, @e names the difference; @name is the
+ * name of the node @to. Flags must be sorted. Only flags of instructions count.
  */
 bool cpu_is_suitable(const struct cpu *from, const struct cpu *to, const char *name, struct err *e);
+/* True if jobs can move between these nodes in both directions. */
+bool cpu_is_same_kind(const struct cpu *a, const struct cpu *b);
 
 #endif

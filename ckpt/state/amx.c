@@ -17,7 +17,6 @@
 #include "ckpt/process/thread_stop.h"
 #include "common/system/proc.h"
 
-#define AMX_BITS (1ull << 17 | 1ull << 18)
 #define XSTATE_BV 512 /* offset of the header in the XSAVE area */
 #define XSTATE_SIZE (64u << 10)
 
@@ -57,7 +56,7 @@ static int check_thread(void *arg, pid_t pid, pid_t tid)
 	pid_t inner = 0;
 	int r;
 
-	r = amx_thread_uses(tid, AMX_BITS);
+	r = amx_thread_uses(tid, XCR0_AMX);
 	if (r == 0 || r == -ESRCH)
 		return 0;
 	proc_ns_pid(pid, &inner);
@@ -72,7 +71,7 @@ static int check_thread(void *arg, pid_t pid, pid_t tid)
 
 int amx_check(const char *cgroup, struct err *e)
 {
-	if (!(cpu_xcr0() & AMX_BITS))
+	if (!(cpu_xcr0() & XCR0_AMX))
 		return 0;
 	return tasks_each_thread(cgroup, check_thread, e);
 }

@@ -11,6 +11,7 @@
 #include "ckpt/locks/remote_locks.h"
 #include "ckpt/memory/wiped_areas.h"
 #include "ckpt/process/amx_permission.h"
+#include "ckpt/process/cpu_features.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/snapshot.h"
@@ -18,12 +19,15 @@
 #include "ckpt/state/amx.h"
 #include "ckpt/state/call_dispatch.h"
 #include "ckpt/state/own_terminals.h"
+#include "ckpt/state/register_areas.h"
+#include "ckpt/state/saved_registers.h"
 #include "ckpt/state/task_attributes.h"
 #include "ckpt/time/cpu_clocks.h"
 #include "ckpt/worker/destination.h"
 #include "ckpt/worker/source.h"
 #include "common/array.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/net/message.h"
 
 struct saving {
@@ -65,6 +69,46 @@ static int warn_of_attribute(void *worker, const char *text)
 static int restore_attributes(struct destination *d)
 {
 	return attributes_restore(d->w->cgroup, d->extra, d->cmd, warn_of_attribute, d->w);
+}
+
+static int save_cpu(const struct saving *v)
+{
+	saved_registers_describe(v->extra);
+	return 0;
+}
+
+/* Keeps the move from timing out. */
+static int tell_search_progress(void *arg)
+{
+	struct destination *d = arg;
+
+	if (clock_ms() - d->reported_ms < CRIU_PROGRESS_MS)
+		return 0;
+	d->reported_ms = clock_ms();
+	return worker_tell(d->w, ENGINE_PROGRESS, d->reported_bytes, 0);
+}
+
+static int adapt_register_areas(struct destination *d)
+{
+	_cleanup_(register_areas_freep) struct register_areas *areas = NULL;
+	_cleanup_snapshot_ struct snapshot *job = NULL;
+	int r = 0;
+
+	if (!saved_registers_differ(d->extra) || !TEST_NUMBER("ckpt/adapts-areas", 1))
+		return 0;
+	areas = register_areas_new(&(struct register_change){
+		.shifts_sets = !cpu_has_layout(d->extra->xfeatures, d->extra->xsave_size),
+		.progress = tell_search_progress,
+		.arg = d});
+	job = snapshot_take(d->w->cgroup);
+	for (struct job_process *p = NULL; areas && r == 0 && snapshot_next_process(job, &p);)
+		r = register_areas_adapt(areas, process_pid(p), &d->err);
+	if (r < 0)
+		return r;
+	r = areas ? snapshot_error(job) : -ENOMEM;
+	steps_add(&d->w->steps, "adapted to this CPU");
+	return r < 0 ? err_sys(&d->err, r, "cannot adapt the job to the CPU of the destination")
+		     : 0;
 }
 
 static int check_amx(struct source *s)
@@ -315,6 +359,7 @@ static const struct row {
 	{.restore = follow_symlinks,
 	 .stage = EXTRA_OBJECTS,
 	 .failure = "Cannot complete the job's mounts"},
+	{.save = save_cpu, .restore = adapt_register_areas, .stage = EXTRA_INJECTED},
 	/* The tether's row restores these two and locked memory, in one visit of each process. */
 	{.save = save_cpu_clocks},
 	{.save = save_wiped_areas, .fixed_in = 40200},

@@ -92,7 +92,11 @@ int destination_fix_images(struct destination *d)
 	size_t len;
 	int r;
 
-	r = saved_registers_check(d->images_fd, &d->err);
+	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);
+	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
+	if (!d->extra)
+		return err_sys(&d->err, -EBADMSG, "The job's images cannot be read");
+	r = saved_registers_check(d->images_fd, d->extra, &d->err);
 	if (r == 0)
 		r = saved_vdso_check(d->images_fd, &d->err);
 	if (r == 0 && d->checkpoint)
@@ -103,9 +107,7 @@ int destination_fix_images(struct destination *d)
 				      &d->err);
 	if (r < 0)
 		return r;
-	extra = xfer_receiver_blob(d->receiver, XFER_EXTRA, &len);
-	d->extra = msg_unpack(&worker__extra__descriptor, extra, len);
-	r = d->extra ? images_each(d->images_fd, fix_image, d) : -EBADMSG;
+	r = images_each(d->images_fd, fix_image, d);
 	if (r == 0)
 		r = rseq_take(d->images_fd, &d->rseq);
 	if (r == 0 && d->content & IMAGE_HAS_O_PATH)

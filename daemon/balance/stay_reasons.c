@@ -25,7 +25,7 @@ static const char *const reason_texts[] = {
 	[BALANCE_WHY_ALLOWED] = "not among its nodes (mosix-run --on)",
 	[BALANCE_WHY_MEMORY] = "has too little memory for it",
 	[BALANCE_WHY_REFUSED] = "refused it a moment ago",
-	[BALANCE_WHY_CPU] = "its CPU lacks features that the job may use",
+	[BALANCE_WHY_CPU] = "its CPU lacks features that the job may use, or has other registers",
 };
 
 struct sentence {

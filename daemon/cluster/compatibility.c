@@ -42,20 +42,10 @@ static int check_versions(const Mosix__NodeInfo *from, const struct node *to, st
 		       CRIU_PAGES_MOVED / 100 % 100);
 }
 
-static struct cpu cpu_of(const Mosix__NodeInfo *info)
-{
-	return (struct cpu){
-		.xfeatures = info->xfeatures,
-		.xsave_size = info->xsave_size,
-		.flags = info->cpu_flags,
-		.flag_count = info->n_cpu_flags,
-	};
-}
-
 int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to,
 			      const struct cpu *cpu, struct err *e)
 {
-	const struct cpu here = cpu_of(from), there = cpu_of(node_info(to));
+	const struct cpu here = cpu_of_node(from), there = cpu_of_node(node_info(to));
 	/* A job has no flags if its first node had not described itself yet. */
 	struct cpu needed = cpu && cpu->flag_count ? *cpu : here;
 	int r = check_versions(from, to, e);
@@ -77,10 +67,31 @@ int compatibility_check(const struct node *from, const struct node *to, const st
 	return r < 0 ? r : compatibility_check_saved(node_info(from), to, cpu, e);
 }
 
+bool compatibility_changes_registers(const struct cpu *cpu, const struct node *to)
+{
+	struct cpu there;
+
+	if (!to || !node_info(to) || !cpu->flag_count)
+		return false;
+	there = cpu_of_node(node_info(to));
+	return !cpu_has_same_registers(cpu, &there);
+}
+
+bool compatibility_strands(const Mosix__JobSpec *s, const struct cpu *cpu, const struct node *to)
+{
+	struct cpu home, there;
+
+	if (!compatibility_changes_registers(cpu, to) || s->n_allowed || to->d->config.conf.any_cpu)
+		return false;
+	home = cpu_of_node(to->d->own_info);
+	there = cpu_of_node(node_info(to));
+	return cpu_is_suitable(cpu, &home, "", NULL) && !cpu_is_suitable(&there, &home, "", NULL);
+}
+
 static size_t list_missing(const Mosix__NodeInfo *from, const Mosix__NodeInfo *to,
 			   char list[CPU_LIST_MAX])
 {
-	const struct cpu a = cpu_of(from), b = cpu_of(to);
+	const struct cpu a = cpu_of_node(from), b = cpu_of_node(to);
 
 	return cpu_list_missing(&a, &b, list);
 }
@@ -97,7 +108,7 @@ uint32_t compatibility_own_class(const struct mosixd *d)
 
 	if (h)
 		return h;
-	h = XXH32(&info->xfeatures, sizeof(info->xfeatures), 0);
+	h = XXH32(&info->xfeatures, sizeof(info->xfeatures), info->xsave_size);
 	for (size_t i = 0; i < info->n_cpu_flags; i++)
 		h = XXH32(info->cpu_flags[i], strlen(info->cpu_flags[i]) + 1, h);
 	h += !h;
@@ -116,7 +127,7 @@ bool compatibility_can_start(struct node *n, enum cpu_need need)
 	if (!node_is_linked(n) && gossip_io_facts(n, &facts) &&
 	    facts.cpu_class == compatibility_own_class(n->d))
 		return true;
-	/* The class also counts flags of firmware and kernel. A link brings the details. */
+	/* A hash cannot tell who has more. A link brings the details. */
 	if (!node_info(n)) {
 		if (link_can_be_made(n))
 			link_make(n);

@@ -82,6 +82,8 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->xfeatures = j->cpu_features.xfeatures;
 	m->has_xsave_size = true;
 	m->xsave_size = j->cpu_features.xsave_size;
+	m->has_registers = true;
+	m->registers = j->cpu_features.registers;
 	m->n_cpu_flags = j->cpu_features.flag_count;
 	m->cpu_flags = j->cpu_features.flags;
 	m->has_signal_seq = m->has_signals = true;
@@ -212,6 +214,8 @@ struct job *job_load_record(struct mosixd *d, Mosix__JobRecord *m)
 	job_pids_note(j);
 	j->cpu_features.xfeatures = m->xfeatures;
 	j->cpu_features.xsave_size = m->xsave_size;
+	if (m->registers <= CPU_REGISTERS_ADAPTED)
+		j->cpu_features.registers = (enum cpu_registers)m->registers;
 	j->cpu_features.flags = steal_ptr(m->cpu_flags);
 	j->cpu_features.flag_count = m->n_cpu_flags;
 	m->n_cpu_flags = 0;

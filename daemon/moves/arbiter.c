@@ -154,6 +154,9 @@ static int arbiter_commit(struct move *mv)
 	enum handover_phase phase = j->move.phase;
 	int r;
 
+	/* This CPU has accepted the job as it is now, but might refuse its last checkpoint. */
+	if (j->spec->recover && compatibility_changes_registers(&j->cpu_features, n))
+		j->checkpoints.due_usec = clock_usec();
 	r = job_note_cpu(j, n ? node_info(n) : NULL);
 	if (r < 0)
 		return r;

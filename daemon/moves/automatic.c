@@ -12,6 +12,8 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs.h"
@@ -49,6 +51,40 @@ static void reject_move_request(struct mosixd *d, uint32_t node, const Mosix__Mo
 static bool must_leave(const Mosix__MoveRequest *m)
 {
 	return m->decision->reason == BALANCE_DRAIN || m->decision->reason == BALANCE_OWNER;
+}
+
+/* True if @n could take the job of @m, and it could come home from there. */
+static bool is_safe_place(const struct job *j, const Mosix__MoveRequest *m, const struct node *n)
+{
+	const uint32_t closed = NODE_DRAINING | NODE_NO_MOVES | (n->self ? 0 : NODE_NO_GUESTS);
+	const struct node *at = nodes_find(j->d, j->copy.node);
+	struct node_facts facts;
+
+	return at && n != at && node_is_reachable(n) && job_spec_allows(j->spec, n->number) &&
+	       gossip_io_facts(n, &facts) && !(facts.flags & closed) &&
+	       facts.mem_free >= m->memory >> 20 &&
+	       compatibility_check(at, n, &j->cpu_features, NULL) == 0 &&
+	       !compatibility_strands(j->spec, &j->cpu_features, n);
+}
+
+/*
+ * A job may need its home at any time (doc/tether.md), so it goes without a way back only as a last
+ * resort. The child of a family needs it too often even for that.
+ */
+static int check_way_back(const struct job *j, const Mosix__MoveRequest *m, struct err *e)
+{
+	bool may_stay = !must_leave(m) || j->spec->automatic || j->spec->same_cpu;
+
+	if (!compatibility_strands(j->spec, &j->cpu_features, nodes_find(j->d, m->decision->to)))
+		return 0;
+	for (const struct node *n = nodes_first(j->d); n && !may_stay; n = n->hh.next)
+		may_stay = is_safe_place(j, m, n);
+	if (!may_stay)
+		return 0;
+	return err_set(e, -ENOTSUP,
+		       "it could not come home from the CPU of %s: move it with mosixctl migrate, "
+		       "or " CPU_OWN_KIND,
+		       node_title(j->d, m->decision->to));
 }
 
 static int check_move_request(const struct job *j, uint32_t from, const Mosix__MoveRequest *m,
@@ -113,6 +149,8 @@ int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 		r = err_set(&e, -ESTALE, "There is no such job");
 	else
 		r = check_move_request(j, from, m, &e);
+	if (r == 0)
+		r = check_way_back(j, m, &e);
 	if (r == 0)
 		r = start_requested_move(j, from, m, &e);
 	if (r < 0)

@@ -6,6 +6,7 @@
 
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/state/register_code.h"
 #include "ckpt/state/saved_registers.h"
 
 static void check_fix(int (*fix)(const uint8_t *, size_t, uint8_t **, size_t *),
@@ -39,10 +40,16 @@ static int fix_files(const uint8_t *data, size_t size, uint8_t **ret, size_t *re
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	uint64_t missing = 0;
+	const struct code_piece piece = {.bytes = data, .len = size, .to = size};
+	struct register_code code = {0};
+	struct saved_thread thread = {0};
 
-	(void)saved_registers_missing(data, size, 0x7, &missing);
-	fuzz_check(missing == 0 || missing == 0x4);
+	(void)saved_registers_parse(data, size, &thread);
+	fuzz_check(!(thread.absent_sets & 0x3));
+	register_code_search(&piece, &code);
+	for (size_t i = 0; i < code.count; i++)
+		fuzz_check(code.trampolines[i].begin < code.trampolines[i].end &&
+			   code.trampolines[i].end < size);
 	check_fix(image_fix_core, data, size);
 	names.checks_programs = false;
 	check_fix(fix_files, data, size);

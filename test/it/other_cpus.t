@@ -5,21 +5,21 @@
 . "${0%/*}/lib.sh"
 . "${0%/*}/family.sh"
 lab_need 4
+needs_fail_points
 
 restart() {
 	lab sh "$1" systemctl restart mosixd
 	wait_for 20 lab sh n1 mosix-run -n "$1" true
 }
-# mosixd reads the flags when it starts.
-pretend() { # NODE SED-SCRIPT
-	on_exit "restart $1 >/dev/null"
-	lab sh "$1" sh -ec 'sed "/^flags/$0" /proc/cpuinfo >/run/cpuinfo; mount --bind /run/cpuinfo /proc/cpuinfo
-		systemctl restart mosixd; umount -l /proc/cpuinfo' "$2"
-	wait_for 20 lab sh n1 mosix-run -n "$1" true
+# mosixd reads the CPU when it starts.
+pretend() { # NODE FAIL-POINT
+	on_exit "lab sh $1 rm -rf /run/mosix-fail; restart $1 >/dev/null"
+	test_number "$2" 1 "$1"
+	restart "$1"
 }
 unequal() {
-	pretend n2 's/ popcnt / /'
-	pretend n3 's/$/ avx_future/'
+	pretend n2 node/fewer-instructions
+	pretend n3 node/more-instructions
 }
 try_or_end "the nodes differ" unequal
 on_exit 'end_jobs_of alice; each_node_up mosixctl unblock >/dev/null; lab sh n1 mosixctl undrain >/dev/null'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks moves between unequal nodes. Nodes of a lab share CPU and kernel, so they only pretend to differ; it/machines
 # has real differences.
-# everyday: no move, restore or recovery reaches a CPU with other registers; a job's clocks keep running through moves
+# everyday: a job's clocks keep running through moves, and it keeps its permission to use AMX
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
@@ -68,11 +68,6 @@ refused() { # PATTERN COMMAND...
 	wait_for 20 is_answered "${@:2}"
 	assert_match "$(<"$test_tmp/said")" "$1"
 }
-as_alice() { lab sh -u alice n1 sh -c 'cd work/cpus && exec "$@"' sh "$@"; }
-
-# Bits of XCR0 that this CPU lacks: those of AVX-512, or else one that neither it nor criu's images have.
-more=$((0xe0))
-! grep -qw avx512f /proc/cpuinfo || more=$((1 << 30))
 
 # Few CPUs have AMX. In its place stand the registers of SSE, which every process may use, and on n2 some that no
 # process can get.
@@ -107,60 +102,15 @@ assert call(158, 0x1022, ctypes.byref(permitted)) == 0 and permitted.value >> 18
 }
 try "a job keeps its permission to use AMX, or does not move" amx_permission
 
-prepared() {
-	job_dir cpus
-	job_start cpus -n n1 --on n1,n2 -- "sleep 1000"
-	as_alice mosix-run -d -n n1 --on n1,n2 -J saved sleep 1000 >"$test_tmp/saved"
-	wait_for 20 as_alice mosixctl checkpoint "$(<"$test_tmp/saved")" saved
-	as_alice mosixctl kill "$(<"$test_tmp/saved")"
-	test_number node/more-registers "$more" n2
-}
-try_or_end "one job runs and another is saved" prepared
-
-# mosixd reads the CPU only when it starts, so home does not know the difference yet. An older home ignores it.
-destination_refuses() {
-	[ "$more" = $((0xe0)) ] || skip "needs a CPU without AVX-512"
-	refused 'CPU of this node has more registers' as_alice mosixctl migrate "$(job_id cpus)" n2
-	refused 'CPU of this node has more registers' as_alice mosix-run -d -n n2 --restore saved
-}
-try "a node refuses images from a CPU with fewer registers" destination_refuses
-
-home_refuses() { # REASON
-	restart_n2
-	refused "$1" as_alice mosixctl migrate "$(job_id cpus)" n2
-	wait_for 20 as_alice sh -c "mosixctl explain $(job_id cpus) | grep '$1'"
-	refused "$1" as_alice mosix-run -d -n n2 --restore saved
-	assert_match "$(lab sh n1 mosixctl check)" 'cannot move to n2, nor the other way'
-}
-try "migrate, explain, a restore and check know a CPU with more registers" home_refuses 'n2 has more registers'
-
-other_layout() {
-	lab sh n2 rm /run/mosix-fail/node.more-registers
-	test_number node/xsave-size 9999 n2
-	lab sh n1 systemctl restart mosixd # the job's size must come from the journal
-	home_refuses 'n2 saves its registers in 9999 bytes'
-}
-try "… and one that stores the same registers in another way" other_layout
-
-# A recovery prefers the job's home, n1.
-recovered_on_its_kind() {
-	local job
-	job=$(as_alice mosix-run -d -n n2 --recover --checkpoint-every 1 sleep 1000)
-	wait_for 20 as_alice test -e "mosix-$job.ckpt"
-	lose_guests n2
-	wait_for 60 log_has n1 "Job $job is restored on"
-	log_has n1 "Job $job is restored on n2"
-	as_alice mosixctl kill -KILL "$job"
-	assert_status 137 as_alice mosixctl wait "$job"
-}
-try "a job is recovered only on its own kind of CPU" recovered_on_its_kind
-
 size_not_reported() {
+	job_dir cpus
+	job_start cpus -n n1 -- "sleep 1000"
 	test_number node/xsave-size 0 n2
+	test_number node/adapts-registers 0 n2
 	restart_n2
 	job_move cpus n2
 	job_move cpus n1
-	as_alice mosixctl kill "$(job_id cpus)"
+	lab sh n1 mosixctl kill "$(job_id cpus)"
 	wait_for 10 job_ended cpus
 }
 try "jobs move to and from an older node, which reports its registers but not their size" size_not_reported

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixctl check: finds nodes that cannot exchange jobs. A job moves only to a CPU that has all
- * features of the CPUs on which it has run, and the same registers.
+ * features of the CPUs on which it has run.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -36,12 +36,9 @@ static bool read_cpu(const json_t *report, struct cpu *ret)
 	ret->flag_count = count;
 	ret->xfeatures = (uint64_t)json_integer_value(json_object_get(report, "xfeatures"));
 	ret->xsave_size = (uint32_t)json_integer_value(json_object_get(report, "xsave_size"));
+	if (ret->flags && cpu_is_from_cpuid(ret))
+		ret->registers = CPU_REGISTERS_ADAPTABLE;
 	return ret->flags;
-}
-
-static bool is_same_kind(const struct cpu *a, const struct cpu *b)
-{
-	return cpu_is_suitable(a, b, "", NULL) && cpu_is_suitable(b, a, "", NULL);
 }
 
 static size_t group_by_cpu(const struct checked_node *nodes, size_t count, struct kind *kinds)
@@ -52,7 +49,7 @@ static size_t group_by_cpu(const struct checked_node *nodes, size_t count, struc
 	for (size_t i = 0; i < count; i++) {
 		if (!read_cpu(nodes[i].report, &cpu))
 			continue;
-		for (k = 0; k < n && !is_same_kind(&kinds[k].cpu, &cpu); k++)
+		for (k = 0; k < n && !cpu_is_same_kind(&kinds[k].cpu, &cpu); k++)
 			;
 		if (k < n)
 			free(cpu.flags);
@@ -82,7 +79,8 @@ static void judge_direction(const struct kind *from, const struct kind *to, stru
 
 static void judge_pair(const struct kind *a, const struct kind *b, struct findings *f)
 {
-	if (cpu_has_same_registers(&a->cpu, &b->cpu)) {
+	if (cpu_has_same_registers(&a->cpu, &b->cpu) ||
+	    (a->cpu.registers != CPU_REGISTERS_FIXED && b->cpu.registers != CPU_REGISTERS_FIXED)) {
 		judge_direction(a, b, f);
 		judge_direction(b, a, f);
 		return;
@@ -91,8 +89,8 @@ static void judge_pair(const struct kind *a, const struct kind *b, struct findin
 		    format_text("jobs that have run on %s cannot move to %s, nor the other way: "
 				"the CPUs have different registers (XSAVE)",
 				a->nodes.text, b->nodes.text),
-		    format_text("start each job on the kind of node where it is to stay (mosix-run "
-				"--on); give virtual machines the same CPU model"));
+		    format_text("upgrade MOSIX on all nodes, or start each job on the kind of node "
+				"where it is to stay (mosix-run --on)"));
 }
 
 void judge_cpus(const struct checked_node *nodes, size_t count, struct findings *f)

@@ -109,6 +109,8 @@ static int sign_head(const struct job *j, const struct checkpoint_task *task,
 	node.xfeatures = j->cpu_features.xfeatures;
 	node.has_xsave_size = true;
 	node.xsave_size = j->cpu_features.xsave_size;
+	node.has_adapts_registers = true;
+	node.adapts_registers = j->cpu_features.registers != CPU_REGISTERS_FIXED;
 	node.cpu_flags = j->cpu_features.flags;
 	node.n_cpu_flags = j->cpu_features.flag_count;
 	head.has_id = head.has_time = true;

@@ -20,6 +20,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
 #include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
@@ -182,9 +183,35 @@ static bool plan_way_back(struct job *j, const char *why)
 	return c->goes_back;
 }
 
+/* A CPU on which the job has not run adds nothing to its needs. Returns true if it had added. */
+static bool forget_other_cpu(struct job *j, bool has_run)
+{
+	const bool has_added = j->cpu_as_saved.flag_count;
+
+	if (has_added && !has_run) {
+		cpu_done(&j->cpu_features);
+		j->cpu_features = j->cpu_as_saved;
+		j->cpu_as_saved = (struct cpu){0};
+	}
+	cpu_done(&j->cpu_as_saved);
+	return has_added;
+}
+
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 {
-	if (m->refused) {
+	const bool is_cpu_refused = m->error && m->text && strstr(m->text, CPU_OWN_KIND);
+	struct err e;
+
+	if (forget_other_cpu(j, !m->refused && !is_cpu_refused) && is_cpu_refused &&
+	    may_recover(j)) {
+		err_set(&e, 0, "its recovery waits for another node than %s: %s",
+			node_title(j->d, j->copy.node), m->text);
+		deputy_send_notice(j, e.text);
+		j->keeps_registers = true;
+		job_end(j, NULL, m->text);
+		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
+		job_send_kill(j);
+	} else if (m->refused) {
 		PUBLISH(j->d, place_refused, j->d, j->id, j->copy.node);
 		job_end(j, NULL, m->text);
 		/* A refusal does not count as a try: wait until a node takes the job. */
@@ -203,7 +230,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 	} else {
 		j->end.reason[0] = '\0';
 		j->checkpoints.lost_on = 0;
-		j->checkpoints.goes_back = false;
+		j->checkpoints.goes_back = j->keeps_registers = false;
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
 		(void)job_write_record(j);
 		save_notice_restored(j);
@@ -213,10 +240,12 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 	}
 }
 
-static bool can_restore_on(const struct node *n, const struct job *j)
+static bool can_restore_on(const struct node *n, const struct job *j, bool may_adapt)
 {
 	const struct node *last = nodes_find(j->d, j->copy.node);
 
+	if (!may_adapt && compatibility_changes_registers(&j->cpu_features, n))
+		return false;
 	return n && node_is_linked(n) && checkpoint_check_node(n, NULL) == 0 &&
 	       job_spec_check_node(j->spec, n, NULL) == 0 &&
 	       (j->spec->home_only ? n->self : job_spec_allows(j->spec, n->number)) &&
@@ -224,14 +253,26 @@ static bool can_restore_on(const struct node *n, const struct job *j)
 					 &j->cpu_features, NULL) == 0;
 }
 
+/* A CPU with other registers may refuse the job, or keep it from home. So it comes last. */
+static bool needs_other_registers(const struct job *j)
+{
+	struct node_facts facts;
+
+	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next)
+		if (can_restore_on(n, j, false) &&
+		    !(gossip_io_facts(n, &facts) && facts.flags & NODE_DRAINING))
+			return false;
+	return true;
+}
+
 /* Begins behind the job's last node, which may have refused it. */
-static const struct node *find_node_that_keeps_files(const struct job *j)
+static const struct node *find_node_that_keeps_files(const struct job *j, bool may_adapt)
 {
 	const struct node *first = NULL;
 	bool is_behind = false;
 
 	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next) {
-		if (can_restore_on(n, j) && node_info(n)->keeps_files) {
+		if (can_restore_on(n, j, may_adapt) && node_info(n)->keeps_files) {
 			if (is_behind)
 				return n;
 			first = first ? first : n;
@@ -249,21 +290,22 @@ static const struct node *choose_node(struct job *j)
 {
 	Mosix__JobStart m = MOSIX__JOB_START__INIT;
 	struct balance_decision decision;
-	const struct node *newer = find_node_that_keeps_files(j);
+	const bool may_adapt = !j->keeps_registers && needs_other_registers(j);
+	const struct node *newer = find_node_that_keeps_files(j, may_adapt);
 	struct node *n = nodes_find(j->d, j->checkpoints.goes_back
 						  ? j->checkpoints.lost_on
 						  : (uint32_t)TEST_NUMBER("recovery/node", 0));
 
-	if (can_restore_on(n, j))
+	if (can_restore_on(n, j, may_adapt))
 		return n;
 	m.spec = j->spec;
 	m.best = true;
-	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_restore_on(n, j) &&
-	    (!newer || node_info(n)->keeps_files))
+	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 &&
+	    can_restore_on(n, j, may_adapt) && (!newer || node_info(n)->keeps_files))
 		return n;
 	if (newer)
 		return newer;
-	for (n = nodes_first(j->d); n && !can_restore_on(n, j);)
+	for (n = nodes_first(j->d); n && !can_restore_on(n, j, may_adapt);)
 		n = n->hh.next;
 	return n;
 }
@@ -314,6 +356,7 @@ void recovery_on_link_down(struct job *j)
 
 	if (j->life.state != LIFE_RECOVERY_UNSAFE || !may_recover(j))
 		return;
+	(void)forget_other_cpu(j, false);
 	err_set(&why, 0, "%s", j->end.reason);
 	job_end(j, NULL, why.text);
 }
@@ -321,7 +364,7 @@ void recovery_on_link_down(struct job *j)
 void recovery_record(struct job *j, const struct node *n)
 {
 	const uint32_t gen = j->search ? job_search_record(j)->gen : j->copy.gen;
-	int r;
+	int r = 0;
 
 	if (!j->checkpoints.lost_on)
 		j->checkpoints.lost_on = j->search ? job_search_record(j)->node : j->copy.node;
@@ -334,7 +377,11 @@ void recovery_record(struct job *j, const struct node *n)
 	j->usage.cpu_usec = j->usage.net_bytes = 0;
 	j->checkpoints.is_seen_running = false;
 	j->checkpoints.recoveries++;
-	r = job_note_cpu(j, node_info(n));
+	cpu_done(&j->cpu_as_saved);
+	if (compatibility_changes_registers(&j->cpu_features, n))
+		r = cpu_add_node(&j->cpu_as_saved, &j->cpu_features);
+	if (r == 0)
+		r = job_note_cpu(j, node_info(n));
 	if (r == 0)
 		r = job_write_record(j);
 	if (r < 0)

@@ -364,6 +364,18 @@ static int check_node(const struct node *n, const Mosix__CheckpointHead *head, s
 	return r == 0 && head ? compatibility_check_saved(head->node, n, NULL, e) : r;
 }
 
+/* A CPU with other registers may refuse the job, or keep it from home. */
+static bool is_better_at_home(const struct node *chosen, const Mosix__CheckpointHead *head)
+{
+	const struct node *home = nodes_find(chosen->d, chosen->d->config.self);
+	struct cpu saved;
+
+	if (!head || chosen->d->admin.drain)
+		return false;
+	saved = cpu_of_node(head->node);
+	return compatibility_changes_registers(&saved, chosen) && check_node(home, head, NULL) == 0;
+}
+
 /*
  * Checks the node that placement chose, since placement ignores checkpoints, and falls back to
  * home. The result is final: the job is not placed again.
@@ -382,7 +394,8 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m,
 			    "%s has a MOSIX that is too old for this restore; upgrade it",
 			    node_title(j->d, chosen->number));
 	j->placement.by_policy = false;
-	if (r == 0 || (m->node && *m->node) || !job_spec_allows(j->spec, home->number))
+	if ((r == 0 && !is_better_at_home(chosen, head->fields)) || (m->node && *m->node) ||
+	    !job_spec_allows(j->spec, home->number))
 		return r;
 	j->copy.node = j->start_node = home->number;
 	j->start.epoch = node_epoch(home);

@@ -99,9 +99,11 @@ static int make_spec(const struct restore *r, const Mosix__SavedChild *c, Mosix_
 
 static bool can_take(const struct restore *r, const Mosix__JobSpec *s, const struct node *n)
 {
-	return node_is_reachable(n) && checkpoint_check_node(n, NULL) == 0 &&
-	       node_info(n)->saves_families && job_spec_tolerates(s, n->number) &&
-	       job_spec_check_node(s, n, NULL) == 0 &&
+	const struct cpu saved = cpu_of_node(r->cpu);
+
+	return node_is_reachable(n) && !compatibility_strands(s, &saved, n) &&
+	       checkpoint_check_node(n, NULL) == 0 && node_info(n)->saves_families &&
+	       job_spec_tolerates(s, n->number) && job_spec_check_node(s, n, NULL) == 0 &&
 	       compatibility_check_saved(r->cpu, n, NULL, NULL) == 0;
 }
 

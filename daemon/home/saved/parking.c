@@ -151,6 +151,10 @@ bool job_can_resume_on(const struct job *j, const struct node *n)
 {
 	const int r = check_node(j, n, NULL);
 
+	/* Only the job's user may try those. */
+	if (compatibility_strands(j->spec, &j->cpu_features, n) ||
+	    (j->keeps_registers && compatibility_changes_registers(&j->cpu_features, n)))
+		return false;
 	return r == 0 || r == -EAGAIN;
 }
 
@@ -439,6 +443,7 @@ void parking_note_resumed(struct job *j)
 {
 	FAIL_POINT("daemon/resume/reported");
 	(void)job_note_cpu(j, node_info(nodes_find(j->d, j->copy.node)));
+	j->keeps_registers = false;
 	j->d->counters.resumes[true]++;
 	ways_add(j, (struct way_move){.cause = WAY_RESUME, .to = j->copy.node});
 	announce(j, "has resumed on", node_title(j->d, j->copy.node));
@@ -451,6 +456,7 @@ void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m)
 {
 	if (m->error) {
 		j->checkpoints.parking->was_refused = m->refused;
+		j->keeps_registers |= m->text && strstr(m->text, CPU_OWN_KIND);
 		JOB_STEP(j, START_FAILED, .text = m->text);
 		return;
 	}

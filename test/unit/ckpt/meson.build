@@ -17,6 +17,7 @@ unit_tests += {
   'ckpt_page_pool': [['../../ckpt/preload/restore/inherited_areas.c'], [dep_ckpt_worker]],
   'ckpt_pages': [[], [dep_ckpt_worker]],
   'ckpt_pins': [[], [dep_ckpt_worker, dep_policy]],
+  'ckpt_register_areas': [[], [dep_ckpt_worker]],
   'ckpt_reservation': [[], [dep_ckpt_worker]],
   'ckpt_resources': [[], [dep_ckpt]],
   'ckpt_shared_memory': [[], [dep_ckpt_worker]],

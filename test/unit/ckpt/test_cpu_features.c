@@ -1,78 +1,36 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the parser of /proc/cpuinfo, and the check that the CPU of a node suits a job. */
+/* Tests the features that we read from CPUID, and the check that the CPU of a node suits a job. */
 #include "ckpt/process/cpu_features.h"
 #include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fd.h"
 #include "test/unit/harness.h"
 
-static struct cpu parse(const char *text)
+static int compare(const void *a, const void *b)
 {
-	struct cpu c = {0};
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
 
-	assert_int_equal(cpu_parse(&c, text), 0);
+static struct cpu parse(const char *flags)
+{
+	_cleanup_free_ char *text = strdup(flags);
+	struct cpu c = {.flags = calloc(CPU_FLAGS_MAX, sizeof(char *))};
+	char *rest = NULL;
+
+	for (char *f = strtok_r(text, " ", &rest); f; f = strtok_r(NULL, " ", &rest))
+		c.flags[c.flag_count++] = strdup(f);
+	qsort(c.flags, c.flag_count, sizeof(char *), compare);
 	return c;
 }
 
 static bool subset(const char *from, const char *to, struct err *e)
 {
-	char text[2][512];
-	struct cpu a, b;
-	bool yes;
+	struct cpu a = parse(from), b = parse(to);
+	const bool yes = cpu_is_suitable(&a, &b, "n2", e);
 
-	snprintf(text[0], sizeof(text[0]), "flags\t\t: %s\n", from);
-	snprintf(text[1], sizeof(text[1]), "flags\t\t: %s\n", to);
-	a = parse(text[0]);
-	b = parse(text[1]);
-	yes = cpu_is_suitable(&a, &b, "n2", e);
 	cpu_done(&a);
 	cpu_done(&b);
 	return yes;
-}
-
-static void test_parse(void **state)
-{
-	struct cpu c = parse("processor\t: 0\nflags\t\t: sse2 fpu avx fpu\nbugs\t\t: x\n\n"
-			     "processor\t: 1\nflags\t\t: sse2 fpu avx fpu\n");
-
-	assert_int_equal(c.flag_count, 3);
-	assert_string_equal(c.flags[0], "avx");
-	assert_string_equal(c.flags[1], "fpu");
-	assert_string_equal(c.flags[2], "sse2");
-	cpu_done(&c);
-}
-
-static void test_parse_unequal_processors(void **state)
-{
-	struct cpu c = parse("flags\t\t: fpu avx amx sse\n\nflags\t\t: sse fpu avx vnni\n");
-
-	assert_int_equal(c.flag_count, 3);
-	assert_string_equal(c.flags[0], "avx");
-	assert_string_equal(c.flags[1], "fpu");
-	assert_string_equal(c.flags[2], "sse");
-	cpu_done(&c);
-}
-
-static void test_parse_nothing(void **state)
-{
-	static const char *const bad[] = {"", "processor: 0\n", "vmx flags\t: a b\n", "flags"};
-	struct cpu c = {.flag_count = 77};
-
-	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-		assert_int_equal(cpu_parse(&c, bad[i]), -EBADMSG);
-	assert_int_equal(c.flag_count, 77);
-}
-
-static void test_parse_too_many(void **state)
-{
-	char *text = malloc(64 << 10);
-	struct cpu c = {0};
-	size_t n;
-
-	n = (size_t)sprintf(text, "flags\t\t:");
-	for (int i = 0; i <= CPU_FLAGS_MAX; i++)
-		n += (size_t)sprintf(text + n, " f%d", i);
-	assert_int_equal(cpu_parse(&c, text), -EBADMSG);
-	assert_int_equal(c.flag_count, 0);
-	free(text);
 }
 
 static void test_subset(void **state)
@@ -109,28 +67,113 @@ static void test_many_missing(void **state)
 	assert_null(strstr(e.text, "xop"));
 }
 
-static void test_registers(void **state)
+static void test_flags_that_linux_hides(void **state)
 {
-	struct cpu a = {.xfeatures = 0xe7}, b = {.xfeatures = 0x7};
 	struct err e;
 
-	assert_false(cpu_is_suitable(&b, &a, "n2", &e));
-	assert_non_null(strstr(e.text, "XCR0 adds 0xe0"));
-	assert_false(cpu_is_suitable(&a, &b, "n2", &e));
-	assert_non_null(strstr(e.text, "XCR0 lacks 0xe0"));
-	assert_false(cpu_is_suitable(&(struct cpu){0}, &b, "n2", &e));
+	assert_false(subset("x86_64 x86_avx_ifma", "x86_64", &e));
+	assert_non_null(strstr(e.text, "(avx_ifma)"));
+	assert_true(subset("fpu x86_64 x86_avx_ifma", "fpu smep", NULL));
+	assert_true(subset("avx_ifma", "x86_64 x86_avx_ifma", NULL));
+	assert_false(subset("avx_ifma", "x86_64", NULL));
+}
+
+#define ADAPTABLE .registers = CPU_REGISTERS_ADAPTABLE
+static const struct cpu haswell = {.xfeatures = 0x7, .xsave_size = 832, ADAPTABLE},
+			skylake = {.xfeatures = 0x2ff, .xsave_size = 2696, ADAPTABLE},
+			icelake = {.xfeatures = 0x2e7, .xsave_size = 2696, ADAPTABLE},
+			zen4 = {.xfeatures = 0x2e7, .xsave_size = 2440, ADAPTABLE};
+
+static struct cpu older(struct cpu c)
+{
+	c.registers = CPU_REGISTERS_FIXED;
+	return c;
+}
+
+static bool suits(struct cpu from, struct cpu to)
+{
+	return cpu_is_suitable(&from, &to, "n2", NULL);
+}
+
+static void test_registers(void **state)
+{
+	struct err e;
+
+	assert_true(suits(haswell, zen4));
+	assert_true(suits(skylake, zen4));
+	assert_true(cpu_is_same_kind(&icelake, &zen4));
+	assert_true(subset("fpu mpx", "fpu", NULL));
+	assert_false(cpu_is_suitable(&zen4, &haswell, "n2", &e));
+	assert_non_null(strstr(e.text, "XCR0 lacks 0x2e0"));
+}
+
+static void test_older_releases(void **state)
+{
+	const struct cpu without_size = {.xfeatures = 0x2e7};
+
+	assert_false(suits(older(haswell), zen4));
+	assert_false(suits(haswell, older(zen4)));
+	assert_false(suits(icelake, older(zen4)));
+	assert_false(suits(older(skylake), older(icelake)));
+	assert_true(suits(zen4, older(zen4)));
+	assert_true(suits(older(zen4), zen4));
+	assert_true(cpu_is_same_kind(&without_size, &icelake));
+}
+
+static void add_node(struct cpu *job, struct cpu node, const char *flag)
+{
+	node.flags = (char **)&flag;
+	node.flag_count = 1;
+	assert_int_equal(cpu_add_node(job, &node), 0);
+}
+
+static void test_way_of_a_job(void **state)
+{
+	struct cpu job = {0};
+
+	add_node(&job, skylake, "smep");
+	add_node(&job, skylake, "smap");
+	assert_int_equal(job.flag_count, 2);
+	assert_true(suits(job, older(skylake)));
+	add_node(&job, zen4, "smep");
+	assert_true(cpu_has_same_registers(&job, &zen4));
+	assert_true(suits(job, icelake));
+	/* Its last checkpoint may come from the first CPU. */
+	assert_false(suits(job, older(zen4)));
+	cpu_done(&job);
+
+	add_node(&job, older(haswell), "smep");
+	add_node(&job, haswell, "smep");
+	assert_false(suits(job, zen4));
+	cpu_done(&job);
 }
 
 static void test_layout(void **state)
 {
-	const struct cpu amd = {.xfeatures = 0x2e7, .xsave_size = 2440},
-			 intel = {.xfeatures = 0x2e7, .xsave_size = 2696},
-			 old = {.xfeatures = 0x2e7};
+	assert_true(cpu_has_layout(cpu_xcr0(), cpu_xsave_size_for(cpu_xcr0() & ~XCR0_MPX)));
+	assert_true(cpu_has_layout(XCR0_SSE | XCR0_MPX, 1088));
+	assert_false(cpu_has_layout(XCR0_SSE | XCR0_AVX512, 2000));
+	assert_int_equal(cpu_xsave_size_for(~UINT64_C(0)), cpu_xsave_size());
+}
 
-	assert_false(cpu_is_suitable(&amd, &intel, "n2", NULL));
-	assert_false(cpu_is_suitable(&intel, &amd, "n2", NULL));
-	assert_true(cpu_is_suitable(&old, &intel, "n2", NULL));
-	assert_true(cpu_is_suitable(&intel, &old, "n2", NULL));
+/* An older release on the same CPU reports these flags. The kernel may hide some. */
+static void test_covers_cpuinfo(void **state)
+{
+	_cleanup_free_ char *text = NULL;
+	struct cpu old, own;
+	char list[CPU_LIST_MAX], *line;
+
+	assert_int_equal(file_read_at(AT_FDCWD, "/proc/cpuinfo", 16u << 20, &text, NULL), 0);
+	line = strchr(strstr(text, "\nflags"), ':') + 1;
+	line[strcspn(line, "\n")] = '\0';
+	old = parse(line);
+	assert_int_equal(cpu_read(&own), 0);
+	cpu_list_missing(&old, &own, list);
+	assert_string_equal(list, "");
+	if (cpu_list_missing(&own, &old, list))
+		print_message("this kernel hides %s\n", list);
+	cpu_done(&old);
+	cpu_done(&own);
 }
 
 static void test_here(void **state)
@@ -148,15 +191,15 @@ static void test_here(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_parse),
-		cmocka_unit_test(test_parse_unequal_processors),
-		cmocka_unit_test(test_parse_nothing),
-		cmocka_unit_test(test_parse_too_many),
 		cmocka_unit_test(test_subset),
 		cmocka_unit_test(test_invisible),
 		cmocka_unit_test(test_many_missing),
 		cmocka_unit_test(test_registers),
+		cmocka_unit_test(test_flags_that_linux_hides),
+		cmocka_unit_test(test_older_releases),
+		cmocka_unit_test(test_way_of_a_job),
 		cmocka_unit_test(test_layout),
+		cmocka_unit_test(test_covers_cpuinfo),
 		cmocka_unit_test(test_here),
 	};
 
