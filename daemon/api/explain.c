@@ -6,6 +6,8 @@
 #include "daemon/api/explain.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -18,6 +20,8 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/tied_workers.h"
+
+#define NAMED_MAX 4u
 
 #define LOCKED "It is locked to its node (mosixctl unlock lets it move)."
 #define ROOT "It was started with --spread, so it stays at home and only its children move."
@@ -61,6 +65,74 @@ static bool is_stranded(const struct job *j, struct err *e)
 	return stranded;
 }
 
+/* Like "n2, n3, n4, n5 and 2 more". */
+struct node_names {
+	char text[160];
+	unsigned int count;
+};
+
+static void names_add(struct node_names *names, const struct node *n)
+{
+	char *more = strstr(names->text, " and ");
+	const size_t len = more ? (size_t)(more - names->text) : strlen(names->text);
+
+	if (++names->count > NAMED_MAX)
+		snprintf(names->text + len, sizeof(names->text) - len, " and %u more",
+			 names->count - NAMED_MAX);
+	else
+		snprintf(names->text + len, sizeof(names->text) - len, "%s%.32s", len ? ", " : "",
+			 node_title(n->d, n->number));
+}
+
+static bool is_candidate(const struct job *j, const struct node *n)
+{
+	return n->number != j->copy.node && node_is_reachable(n) && node_info(n) &&
+	       (n->self || job_spec_allows(j->spec, n->number));
+}
+
+/* Names the nodes whose CPU does not suit the running job. @e gets the reason for the first. */
+static struct node_names find_unsuitable(const struct job *j, struct err *e)
+{
+	struct node_names names = {0};
+
+	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next) {
+		struct cpu there;
+
+		if (!j->cpu_features.flag_count || !is_candidate(j, n))
+			continue;
+		there = cpu_of_node(node_info(n));
+		if (!cpu_is_suitable(&j->cpu_features, &there, node_title(j->d, n->number),
+				     names.count ? NULL : e))
+			names_add(&names, n);
+	}
+	return names;
+}
+
+static bool describe_unsuitable(const struct job *j, struct err *e)
+{
+	struct err first = {0};
+	const struct node_names names = find_unsuitable(j, &first);
+
+	err_set(e, 0, "It cannot move to %s. %s", names.text, first.text);
+	return names.count;
+}
+
+static bool describe_one_way(const struct job *j, struct err *e)
+{
+	const struct node *at = nodes_find(j->d, j->copy.node);
+	struct node_names names = {0};
+
+	for (const struct node *n = nodes_first(j->d); at && n; n = n->hh.next)
+		if (is_candidate(j, n) && compatibility_strands(j->spec, &j->cpu_features, n) &&
+		    compatibility_check(at, n, &j->cpu_features, NULL) == 0)
+			names_add(&names, n);
+	err_set(e, 0,
+		"Balancing does not take it to %s, because it could not come home from a CPU with "
+		"more features (mosixctl migrate does).",
+		names.text);
+	return names.count;
+}
+
 /* Returns true if the job's tether has recently asked for home, and says with which outcome. */
 static bool describe_pull(const struct job *j, struct err *e)
 {
@@ -73,21 +145,27 @@ static bool describe_pull(const struct job *j, struct err *e)
 	return true;
 }
 
-/* Returns a node that the children of @root leave out because of its CPU, or 0. */
-static uint32_t find_other_cpu(const struct job *root)
+/* Says which nodes the children of @root leave out because of their CPUs, if any. */
+static void describe_other_cpus(const struct job *root, struct err *e)
 {
-	if (job_spec_cpu_need(root->spec) == CPU_NEED_NOTHING)
-		return 0;
+	struct node_names avoided = {0}, unsuitable;
+	struct err first = {0};
+
 	for (struct node *n = nodes_first(root->d); n; n = n->hh.next)
-		if (node_is_reachable(n) && node_info(n) &&
+		if (job_spec_cpu_need(root->spec) != CPU_NEED_NOTHING && is_candidate(root, n) &&
 		    !compatibility_can_start(n, CPU_NEED_SAME))
-			return n->number;
-	return 0;
+			names_add(&avoided, n);
+	unsuitable = find_unsuitable(root, &first);
+	if (avoided.count)
+		err_set(e, 0, " Its processes avoid %s, because " JOB_OTHER_CPU ".", avoided.text);
+	else if (unsuitable.count)
+		err_set(e, 0,
+			" Its programs can start on %s, but running workers cannot move there. %s",
+			unsuitable.text, first.text);
 }
 
 static void describe_root(const struct job *root, struct err *e)
 {
-	const uint32_t other = find_other_cpu(root);
 	unsigned int count = 0, away = 0;
 	struct err cpu = {0};
 
@@ -97,9 +175,7 @@ static void describe_root(const struct job *root, struct err *e)
 		count++;
 		away += j->copy.node != j->d->config.self;
 	}
-	if (other)
-		err_set(&cpu, 0, " Its processes avoid %s, because " JOB_OTHER_CPU ".",
-			node_title(root->d, other));
+	describe_other_cpus(root, &cpu);
 	if (count)
 		err_set(e, 0, "It has %u %s, %u away from home; see mosixctl ps --tree.%s", count,
 			count == 1 ? "child" : "children", away, cpu.text);
@@ -149,11 +225,11 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		    const Mosix__GuestCheckResult *m)
 {
 	_cleanup_free_ char **reasons =
-		calloc(m->n_reasons + TIED_REASONS_MAX + 7, sizeof(*reasons));
+		calloc(m->n_reasons + TIED_REASONS_MAX + 9, sizeof(*reasons));
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 	const bool is_root = j && j->spec->spread;
-	struct err e, problem, checkpoint, pull, family, mount, tied[TIED_REASONS_MAX];
+	struct err e, one_way, problem, checkpoint, pull, family, mount, tied[TIED_REASONS_MAX];
 	const size_t tied_count = is_root ? tied_workers_describe(j, tied) : 0;
 	bool stranded;
 
@@ -178,8 +254,10 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 	for (size_t i = 0; i < tied_count; i++)
 		reasons[a.n_reasons++] = tied[i].text;
 	stranded = j && !is_root && is_stranded(j, &e);
-	if (stranded)
+	if (stranded || (j && !is_root && describe_unsuitable(j, &e)))
 		reasons[a.n_reasons++] = e.text;
+	if (j && !is_root && describe_one_way(j, &one_way))
+		reasons[a.n_reasons++] = one_way.text;
 	for (size_t i = 0; !is_root && i < m->n_reasons; i++)
 		reasons[a.n_reasons++] = m->reasons[i];
 	if (j && j->move.problem) {

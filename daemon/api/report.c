@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "ckpt/process/cpu_features.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "daemon/api/load_history.h"
@@ -89,11 +90,7 @@ static void fill_node(struct node_row *w, struct node *n)
 	w->row.self = n->self;
 	w->row.version = (char *)node_version(n);
 	if (info) {
-		/*
-		 * Leave out the CPU flags: there are a hundred, and the table does not show them.
-		 */
 		w->info = *info;
-		w->info.n_cpu_flags = 0;
 		w->row.info = &w->info;
 	}
 	mosix__load__init(&w->load);
@@ -117,6 +114,24 @@ static void fill_node(struct node_row *w, struct node *n)
 		w->row.problem = info->criu_problem;
 }
 
+struct cpu_classes {
+	uint32_t list[CPU_CLASSES_MAX];
+	size_t count;
+};
+
+/* A CPU has a hundred flags, so only the first node of each class keeps them. */
+static void drop_repeated_flags(struct node_row *w, struct cpu_classes *seen)
+{
+	bool is_new = w->row.load && w->info.n_cpu_flags && seen->count < CPU_CLASSES_MAX;
+
+	for (size_t i = 0; is_new && i < seen->count; i++)
+		is_new = seen->list[i] != w->load.cpu_class;
+	if (is_new)
+		seen->list[seen->count++] = w->load.cpu_class;
+	else
+		w->info.n_cpu_flags = 0;
+}
+
 static int compare_node_numbers(struct node *a, struct node *b)
 {
 	return a->number < b->number ? -1 : a->number > b->number;
@@ -128,6 +143,7 @@ void report_nodes(struct mosixd *d, const struct requester *who, bool with_histo
 	_cleanup_free_ struct node_row *rows = calloc(count, sizeof(*rows));
 	_cleanup_free_ Mosix__NodeRow **list = calloc(count, sizeof(*list));
 	Mosix__Reply m = MOSIX__REPLY__INIT;
+	struct cpu_classes classes = {0};
 	struct node *n;
 
 	if (!rows || !list) {
@@ -139,6 +155,7 @@ void report_nodes(struct mosixd *d, const struct requester *who, bool with_histo
 		if (!node_is_listed(n))
 			continue;
 		fill_node(&rows[used], n);
+		drop_repeated_flags(&rows[used], &classes);
 		if (with_history)
 			rows[used].row.history = load_history_of(n->number);
 		list[used] = &rows[used].row;

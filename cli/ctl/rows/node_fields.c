@@ -208,3 +208,36 @@ struct table *node_table(const Mosix__Reply *nodes, bool version_column)
 	}
 	return t;
 }
+
+void cpu_kinds_find(const Mosix__Reply *nodes, struct cpu_kinds *ret)
+{
+	*ret = (struct cpu_kinds){0};
+	/* mosixd sends the flags of one node of each class. */
+	for (size_t i = 0; i < nodes->n_nodes && ret->class_count < CPU_CLASSES_MAX; i++) {
+		const struct cpu cpu = cpu_of_node(node_info_of(nodes->nodes[i]));
+		unsigned int k = 0;
+
+		if (!cpu.flag_count)
+			continue;
+		while (k < ret->count && !cpu_is_same_kind(&ret->cpus[k], &cpu))
+			k++;
+		if (k == ret->count)
+			ret->cpus[ret->count++] = cpu;
+		ret->classes[ret->class_count].hash = node_load_of(nodes->nodes[i])->cpu_class;
+		ret->classes[ret->class_count++].kind = k + 1;
+	}
+}
+
+unsigned int cpu_kinds_of(const struct cpu_kinds *k, const Mosix__NodeRow *row)
+{
+	for (unsigned int i = 0; row->load && i < k->class_count; i++)
+		if (k->classes[i].hash == row->load->cpu_class)
+			return k->classes[i].kind;
+	return 0;
+}
+
+bool cpu_kinds_lead(const struct cpu_kinds *k, unsigned int from, unsigned int to)
+{
+	return from && to && from != to &&
+	       cpu_is_suitable(&k->cpus[from - 1], &k->cpus[to - 1], "", NULL);
+}

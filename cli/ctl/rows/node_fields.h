@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 
+#include "ckpt/process/cpu_features.h"
 #include "cli/base/table.h"
 #include "proto/mosix.pb-c.h"
 
@@ -40,5 +41,25 @@ struct table *node_table(const Mosix__Reply *nodes, bool version_column);
  */
 const char *const *node_spare_columns(const Mosix__Reply *nodes);
 #define NODE_NOTES_ROOM 20
+
+/*
+ * Nodes between which jobs can move in both directions have one *kind* of CPU. Kinds are numbered
+ * from 1, in the order of the nodes. The structure borrows from the reply.
+ */
+struct cpu_kinds {
+	struct cpu cpus[CPU_CLASSES_MAX]; /* of kind 1, 2 … */
+	unsigned int count;
+	struct {
+		uint32_t hash; /* Load.cpu_class */
+		unsigned int kind;
+	} classes[CPU_CLASSES_MAX];
+	unsigned int class_count;
+};
+
+void cpu_kinds_find(const Mosix__Reply *nodes, struct cpu_kinds *ret);
+/* Returns the node's kind, or 0 if that is not known. */
+unsigned int cpu_kinds_of(const struct cpu_kinds *k, const Mosix__NodeRow *row);
+/* True if jobs can move from the kind @from to the other kind @to. */
+bool cpu_kinds_lead(const struct cpu_kinds *k, unsigned int from, unsigned int to);
 
 #endif

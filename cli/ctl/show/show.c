@@ -111,14 +111,61 @@ static json_t *node_json(const Mosix__NodeRow *row)
 	return o;
 }
 
+static json_t *with_cpu_kind(json_t *o, const struct cpu_kinds *kinds, unsigned int kind)
+{
+	json_t *others = json_array();
+
+	for (unsigned int to = 1; to <= kinds->count; to++)
+		if (cpu_kinds_lead(kinds, kind, to))
+			json_array_append_new(others, json_integer(to));
+	put(o, "cpu_kind", kind ? json_integer(kind) : json_null());
+	put(o, "cpu_moves_to", others);
+	return o;
+}
+
 static json_t *nodes_json(const Mosix__Reply *m)
 {
 	json_t *o = json_object(), *rows = json_array();
+	struct cpu_kinds kinds;
 
+	cpu_kinds_find(m, &kinds);
 	for (size_t i = 0; i < m->n_nodes; i++)
-		json_array_append_new(rows, node_json(m->nodes[i]));
+		json_array_append_new(rows, with_cpu_kind(node_json(m->nodes[i]), &kinds,
+							  cpu_kinds_of(&kinds, m->nodes[i])));
 	put(o, "nodes", rows);
 	return o;
+}
+
+static void print_cpu_kind(const Mosix__Reply *m, const struct cpu_kinds *kinds, unsigned int kind)
+{
+	unsigned int named = 0, others = 0;
+
+	printf("CPU kind %u:", kind);
+	for (size_t i = 0; i < m->n_nodes; i++) {
+		_cleanup_free_ char *name = NULL;
+		char number[16];
+
+		if (cpu_kinds_of(kinds, m->nodes[i]) != kind)
+			continue;
+		name = human_safe(client_node_name(m, m->nodes[i]->node, number, sizeof(number)));
+		printf("%s %s", named++ ? "," : "", text_of(name));
+	}
+	for (unsigned int to = 1; to <= kinds->count; to++)
+		if (cpu_kinds_lead(kinds, kind, to))
+			printf("%s %u", others++ ? "," : "; jobs can move on to kind", to);
+	puts(others ? ", but not back" : "; jobs can move to no other kind");
+}
+
+static void print_cpu_kinds(const Mosix__Reply *m)
+{
+	struct cpu_kinds kinds;
+
+	cpu_kinds_find(m, &kinds);
+	if (kinds.count < 2)
+		return;
+	putchar('\n');
+	for (unsigned int kind = 1; kind <= kinds.count; kind++)
+		print_cpu_kind(m, &kinds, kind);
 }
 
 /*
@@ -137,6 +184,7 @@ static int print_nodes(struct ctl *ctl)
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	_cleanup_(table_freep) struct table *t = NULL;
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_NODES);
+	const bool is_long = ctl->wide || isatty(STDOUT_FILENO);
 	int r;
 
 	q.has_history = q.history = ctl->history;
@@ -146,8 +194,11 @@ static int print_nodes(struct ctl *ctl)
 	if (ctl->json)
 		return ctl_json_print(nodes_json(m));
 	/* Scripts rely on the columns of release 0.1.0. */
-	t = node_table(m, ctl->wide || isatty(STDOUT_FILENO));
-	return print_table(t, node_spare_columns(m), NODE_NOTES_ROOM);
+	t = node_table(m, is_long);
+	r = print_table(t, node_spare_columns(m), NODE_NOTES_ROOM);
+	if (r == 0 && is_long)
+		print_cpu_kinds(m);
+	return r;
 }
 
 int ctl_nodes(struct ctl *ctl)
