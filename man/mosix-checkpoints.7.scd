@@ -162,6 +162,10 @@ as a stop file or another program's lock; so the restore names what it puts back
 A checkpoint holds named pipes with their unread data, unix sockets and *inotify*(7) watches. The
 restore fails if another program uses the name of such a pipe or socket. It cannot see the socket of
 another job on a third node, so it warns if it replaces a socket that is newer than the checkpoint.
+A restore needs a CPU with all features of those on which the job has run; see "What the destination
+needs" in *mosix*(7). A recovery takes a CPU with other registers only if every node of the job's own
+kind is down or drained. If that CPU refuses the job, the recovery waits for its own kind.
+
 A restored job gets no *inotify* events for changes between checkpoint and restore. It also misses the
 data that other programs have sent to its named pipe in that time, and the restore warns of that pipe.
 
@@ -174,7 +178,7 @@ file open for writing that was deleted but has a name in another directory.
 authentic. It checks your groups, the CPU, *criu*(8), the mounts, *mosix-init* and the job's files.
 It starts no process of the job, so it misses a port or a file lock that another program has taken.
 It also misses a program that the checkpoint does not hold, if another of the same size was written
-over it.
+over it. Only the restore shows whether the job can be adapted to a CPU with other registers.
 
 # A NEW HOME
 

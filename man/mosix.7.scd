@@ -162,6 +162,13 @@ also to the log.
    that file fails with EPERM. Any other such watch prevents the move.
 |  Is a 32-bit program with a POSIX lock on a file that it has mapped
 :  A restore ends the lock, with a warning.
+|  Moves between CPUs of Intel and AMD
+:  Instructions that only estimate, such as RCPPS and RSQRTPS, give slightly different results.
+|  Moves to a CPU with other registers
+:  Signals and the first call of a library function take up to 2 KiB more stack each, and the first
+   use of a library's thread-local variables up to 10 KiB more with AMX. A coroutine's stack may
+   lack that room. A static program goes on to get the old _\_SC\_MINSIGSTKSZ_ from *sysconf*(3). A
+   signal handler that has switched to another stack may return with wrong vector registers.
 
 ## Possible wrong results: Files away from home
 
@@ -468,10 +475,23 @@ with the job, and are never free during the move.
 [[ *If the job*
 :< *Then*
 |  Would move to a different CPU
-:  The destination needs the same kind of CPU, with all features of every node on which the job has
-   run. It needs exactly the same registers, because a program reserves space for them when it
-   starts: no job or checkpoint passes between CPUs with and without AVX-512. Flags of the BIOS,
-   kernel or hypervisor do not count. *mosixctl check* names the nodes that cannot exchange jobs.
+:  The destination needs all features of every CPU on which the job has run, whether Intel or AMD
+   made it. So a job cannot return from a CPU with more features, not even home: its programs may
+   have begun to use them. Flags of the BIOS, kernel or hypervisor do not count, nor does MPX.
+   *mosixctl nodes -l* and *check* show which nodes can exchange jobs.
+|  Would move to a CPU with other registers, as from one without AVX-512 to one with it
+:  The destination adapts the job, which stands still while all its code is read. It refuses a
+   32-bit program, code that saves the registers itself (XSAVE, as in Wine), and a signal stack
+   below about 7 KiB. Between Intel and AMD, it may also refuse code that looks into signal
+   frames (.NET, sanitizers), and a thread in a signal handler. It may refuse a program
+   that is just starting or binding a function. The job then runs on, and balancing gives up on such
+   CPUs after three refusals. A job that has run on a node of release 0.7.0 or older moves only
+   between equal registers.
+|  Could not come home from such a CPU
+:  Balancing does not take it there, and it does not resume there after parking, unless *--on* lists
+   that node or home has *any_cpu* in *mosixd.conf*(5). *mosixctl migrate* takes it there. So do a
+   recovery and, except for a child of *--spread* or *mosix-make*, a drain or the node's owner, if
+   no other node can take the job.
 |  Is large, or has high PIDs
 :  The destination needs free memory for the whole job before the move, and a _kernel.pid_max_ above
    the job's PIDs.

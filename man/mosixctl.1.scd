@@ -48,6 +48,10 @@ filter the list of *ps*.
 	guests), "draining", "no moves", "owner busy", "memory low" and "no balancing". It also
 	explains why the node is not linked, or why jobs cannot move there.
 
+	If the CPUs differ, a list of their kinds follows on a terminal or with *-l*. Jobs can move
+	freely among the nodes of one kind, and the list says to which other kinds they can move. It
+	leaves out a kind if this node has had no link to any of its nodes.
+
 	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
 	omit columns selected with *-o*, nor VERSION while the nodes' versions differ.
 
@@ -198,7 +202,8 @@ filter the list of *ps*.
 *explain* [*-j*] _PID_|_JOB_
 	Report whether the job can move now and, if not, what prevents it; the exit status is then
 	1. Then show what balancing would do with the job now, and its earlier decisions. JSON below
-	explains their figures.
+	explains their figures. Also name the nodes that the job, or the workers of a parent job,
+	cannot use because of their CPUs.
 
 	For a waiting or parked job, report what it waits for and who is ahead of it.
 	For a detached job that has ended, report how; the exit status is 1. The notices of a
@@ -502,6 +507,9 @@ either null or a node object as printed by *nodes*.
 :  such jobs whose home is the node; 0 without a link to it
 |  *kernel*, *criu*, *version*
 :  the node's versions of Linux, criu and MOSIX; _version_ is "" if it is not known
+|  *cpu_kind*, *cpu_moves_to*
+:  the number of its kind of CPU in this output (null if unknown); the other kinds to which its
+   jobs can move
 |  *history*
 :  with *--history*: the arrays _runnable_ and _memory_used_mib_, with a sample or null for each
    _step_ms_, the oldest first
