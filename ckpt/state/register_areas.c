@@ -303,9 +303,9 @@ static const uint64_t *find_context(const struct stack *st, size_t index)
 {
 	const size_t pointer = offsetof(mcontext_t, fpregs) / WORD;
 
-	for (size_t i = index; i-- > pointer && index - i <= CONTEXT_REACH / WORD;)
-		if (st->words[i] == st->start + index * WORD)
-			return st->words + i - pointer;
+	for (size_t back = 1; back <= CONTEXT_REACH / WORD && back + pointer <= index; back++)
+		if (st->words[index - back] == st->start + index * WORD)
+			return st->words + index - back - pointer;
 	return NULL;
 }
 
@@ -427,15 +427,15 @@ static int raise_signal_stack_minimum(const struct visit *v)
 	struct stack st;
 	int r = read_stack(v, v->main_stack.end - size, &st);
 
-	for (size_t i = st.count; r == 0 && i-- > 4;) {
-		const uint64_t *vector = st.words + i - 4, old = vector[3];
+	for (size_t end = st.count; r == 0 && end >= 5; end--) {
+		const uint64_t *vector = st.words + end - 5, old = vector[3];
 
 		if (vector[0] != AT_SYSINFO_EHDR || vector[2] != AT_MINSIGSTKSZ ||
 		    vector[4] != AT_HWCAP)
 			continue;
 		if (old >= getauxval(AT_MINSIGSTKSZ))
 			break;
-		r = poke(v, st.start + (i - 1) * WORD, getauxval(AT_MINSIGSTKSZ));
+		r = poke(v, st.start + (end - 2) * WORD, getauxval(AT_MINSIGSTKSZ));
 		for (size_t k = 0; r == 0 && k < v->site_count; k++)
 			r = raise_glibc_minimum(v, &v->sites[k], old);
 		break;

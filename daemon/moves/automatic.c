@@ -97,7 +97,7 @@ static int check_move_request(const struct job *j, uint32_t from, const Mosix__M
 	if (!job_spec_allows(j->spec, m->decision->to))
 		return err_set(e, -EPERM, "It is not allowed to run there (mosix-run --on)");
 	if (must_leave(m))
-		return 0;
+		return check_way_back(j, m, e);
 	if (ASK(j->d, is_wanted_home, j))
 		return err_set(e, -EBUSY, "Its user is bringing it home");
 	if (job_is_frozen(j, LIFE_FROZEN_BY_USER) && m->decision->reason != BALANCE_MEMORY)
@@ -105,7 +105,7 @@ static int check_move_request(const struct job *j, uint32_t from, const Mosix__M
 	if (j->d->admin.stay)
 		return err_set(e, -EPERM,
 			       "Its home does not let jobs move automatically (mosixctl stay)");
-	return 0;
+	return check_way_back(j, m, e);
 }
 
 static int start_requested_move(struct job *j, uint32_t from, const Mosix__MoveRequest *m,
@@ -149,8 +149,6 @@ int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 		r = err_set(&e, -ESTALE, "There is no such job");
 	else
 		r = check_move_request(j, from, m, &e);
-	if (r == 0)
-		r = check_way_back(j, m, &e);
 	if (r == 0)
 		r = start_requested_move(j, from, m, &e);
 	if (r < 0)
