@@ -216,13 +216,21 @@ static void view_for_child(struct mosixd *d, const Mosix__JobStart *m, struct ba
 	v->own_work = m->spec->split ? work_for_splits(d, m->spec->parent, v->now_ms) : 0;
 }
 
-static void leave_out_other_cpus(struct mosixd *d, enum cpu_need need, struct balance_view *v)
+/* A split is a move, so even a node that the user has named needs the features of this CPU. */
+static bool has_cpu_for(const Mosix__JobSpec *s, struct node *n)
+{
+	return compatibility_can_start(n, job_spec_cpu_need(s)) &&
+	       (!s->split || !node_info(n) ||
+		compatibility_check_saved(n->d->own_info, n, NULL, NULL) == 0);
+}
+
+static void leave_out_other_cpus(struct mosixd *d, const Mosix__JobSpec *s, struct balance_view *v)
 {
 	struct node_facts *nodes = d->balancer->nodes;
 	size_t count = 0;
 
 	for (size_t i = 0; i < v->node_count; i++)
-		if (compatibility_can_start(nodes_find(d, nodes[i].node), need))
+		if (has_cpu_for(s, nodes_find(d, nodes[i].node)))
 			nodes[count++] = nodes[i];
 	v->node_count = count;
 }
@@ -247,7 +255,7 @@ int balancer_place_job(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret
 		return fall_back(d, m, ret, ret_decision, e);
 	if (m->spec->parent)
 		view_for_child(d, m, &v);
-	leave_out_other_cpus(d, job_spec_cpu_need(m->spec), &v);
+	leave_out_other_cpus(d, m->spec, &v);
 	v.fits = NULL; /* it is about moves */
 	fill_request(d, m, &rq);
 	if (!place_apart(d, m->spec, &v, rq, &dec))

@@ -27,6 +27,7 @@
 
 /* MiB/s. A copy that is frozen for memory must move only to a node where it can grow. */
 #define FROZEN_GROWTH 48
+#define REGISTER_REFUSALS_MAX 3
 
 /* ------------------------------------------------------------------ jobs */
 
@@ -257,6 +258,19 @@ static bool has_new_criu(const struct node *n, const struct node_facts *node)
 	return node_info(n) && node_info(n)->criu_problem && !(node->flags & NODE_NO_MOVES);
 }
 
+/* Most reasons for such a refusal last, and each try may stop the job. A drain tries anew. */
+static bool avoids_registers(struct mosixd *d, uint64_t job, const struct node *n)
+{
+	const struct cpu own = cpu_of_node(d->own_info);
+
+	if (!compatibility_changes_registers(&own, n))
+		return false;
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (c->key.job == job && c->stuck.register_refusals >= REGISTER_REFUSALS_MAX)
+			return true;
+	return false;
+}
+
 /*
  * Assumes that a running job relies on this node's CPU features. It may rely on more: its home
  * knows where else it has run, and refuses an unsuitable node.
@@ -269,6 +283,8 @@ static bool can_run_on(void *arg, const struct job_facts *job, const struct node
 	/* Age 0 marks a job that is about to start (balance.h): it relies on no CPU feature yet. */
 	if (job->age_ms == 0)
 		return true;
+	if (avoids_registers(d, job->job, n))
+		return false;
 	if (n && node_info(n) && !has_new_criu(n, node))
 		return compatibility_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;
 	if (node->cpu_class == sample_facts(d)->cpu_class)

@@ -136,10 +136,11 @@ static bool is_allowed_on(const struct copy *c, uint32_t node)
 	return !c->settings.allowed_count;
 }
 
-/* Returns the memory of the largest other node on which @c could resume. */
+/* Returns the memory of the largest other node on which @c is sure to resume. */
 static uint32_t largest_elsewhere_mib(const struct copy *c)
 {
 	const struct node *self = nodes_find(c->d, c->d->config.self);
+	const struct cpu own = cpu_of_node(c->d->own_info);
 	struct node_facts f;
 	uint32_t most = 0;
 
@@ -149,7 +150,8 @@ static uint32_t largest_elsewhere_mib(const struct copy *c)
 		if (!n->self && node_info(n) && node_info(n)->queue && balancer_node_facts(n, &f) &&
 		    f.mem_total > most && !(f.flags & (NODE_NO_GUESTS | NODE_DRAINING)) &&
 		    f.classes >> c->need.job_class & 1 && is_allowed_on(c, n->number) &&
-		    compatibility_check(self, n, NULL, NULL) == 0)
+		    compatibility_check(self, n, NULL, NULL) == 0 &&
+		    !compatibility_changes_registers(&own, n))
 			most = f.mem_total;
 	return most;
 }

@@ -6,6 +6,8 @@
 start_machine() { # NUMBER CPU-MODEL
 	# An emulated CPU needs no defence against speculation, which would make it several times slower.
 	local fast='mitigations=off no_timer_check systemd.ssh_auto=no'
+	# On a busy host, systemd would give up on devices and on the network.
+	fast+=' systemd.default_timeout_start_sec=900 systemd.default_device_timeout_sec=900'
 	qemu-system-x86_64 -machine q35,accel=tcg -cpu "$2" -m "${machine_mib:-1024}" -nodefaults -display none \
 		-kernel /machine/vmlinuz -initrd /machine/initrd.img \
 		-append "root=/dev/vda rw console=ttyS0 quiet $fast net.ifnames=0 systemd.hostname=vm$1 systemd.machine_id=$(printf %032x "$1")" \
@@ -39,7 +41,7 @@ booted() { # CPU-MODEL CPU-MODEL
 	wait_for 10 test -S "$test_tmp/cable"
 	start_machine 2 "$2"
 	for n in 1 2; do
-		wait_for 120 on $n systemctl is-active -q multi-user.target || {
+		wait_for 240 on $n systemctl is-active -q multi-user.target || {
 			tail -n 30 "$test_tmp/console$n"
 			return 1
 		}
