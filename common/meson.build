@@ -4,7 +4,7 @@
 configure_file(input: 'version.h.in', output: 'version.h',
   configuration: {'version': meson.project_version()})
 
-dep_gcrypt = dependency('libgcrypt').as_system()
+dep_gcrypt = dependency('libgcrypt', version: '>= 1.10').as_system()
 dep_nl = dependency('libnl-3.0').as_system()
 
 lib_common = static_library('common',

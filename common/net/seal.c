@@ -1,31 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Wraps the authenticated encryption of GnuTLS; see seal.h. */
+/* Wraps the authenticated encryption of Libgcrypt; see seal.h. GnuTLS 3.7 lacks this cipher. */
 #include "common/net/seal.h"
 
 #include <errno.h>
-#include <gnutls/crypto.h>
-#include <gnutls/gnutls.h>
+#include <gcrypt.h>
+#include <pthread.h>
+#include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 
 struct seal {
-	gnutls_aead_cipher_hd_t cipher;
+	gcry_cipher_hd_t cipher;
 };
+
+static void init_library(void)
+{
+	(void)gcry_check_version(NULL);
+}
 
 int seal_new(struct seal **ret, const uint8_t key[KEY_SIZE])
 {
-	uint8_t copy[KEY_SIZE];
-	const gnutls_datum_t datum = {.data = copy, .size = KEY_SIZE};
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct seal *s = calloc(1, sizeof(*s));
-	int r;
 
 	if (!s)
 		return -ENOMEM;
-	memcpy(copy, key, KEY_SIZE);
-	r = gnutls_aead_cipher_init(&s->cipher, GNUTLS_CIPHER_AES_256_SIV_GCM, &datum);
-	explicit_bzero(copy, sizeof(copy));
-	if (r < 0) {
-		free(s);
+	if (pthread_once(&once, init_library) ||
+	    gcry_cipher_open(&s->cipher, GCRY_CIPHER_AES256, GCRY_CIPHER_MODE_GCM_SIV, 0) ||
+	    gcry_cipher_setkey(s->cipher, key, KEY_SIZE)) {
+		seal_free(s);
 		return -EIO;
 	}
 	*ret = s;
@@ -36,19 +38,24 @@ struct seal *seal_free(struct seal *s)
 {
 	if (!s)
 		return NULL;
-	gnutls_aead_cipher_deinit(s->cipher);
+	gcry_cipher_close(s->cipher);
 	free(s);
 	return NULL;
+}
+
+static bool begin_message(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about,
+			  size_t about_len)
+{
+	return !gcry_cipher_reset(s->cipher) && !gcry_cipher_setiv(s->cipher, nonce, SEAL_NONCE) &&
+	       !gcry_cipher_authenticate(s->cipher, about, about_len);
 }
 
 int seal_encrypt(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about,
 		 size_t about_len, const void *in, size_t len, uint8_t *out)
 {
-	size_t n = len + SEAL_TAG;
-
-	if (gnutls_aead_cipher_encrypt(s->cipher, nonce, SEAL_NONCE, about, about_len, SEAL_TAG, in,
-				       len, out, &n) < 0 ||
-	    n != len + SEAL_TAG)
+	if (!begin_message(s, nonce, about, about_len) ||
+	    gcry_cipher_encrypt(s->cipher, out, len, in, len) ||
+	    gcry_cipher_gettag(s->cipher, out + len, SEAL_TAG))
 		return -EIO;
 	return 0;
 }
@@ -56,12 +63,12 @@ int seal_encrypt(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *ab
 int seal_decrypt(struct seal *s, const uint8_t nonce[SEAL_NONCE], const void *about,
 		 size_t about_len, const uint8_t *in, size_t len, void *out)
 {
-	size_t n = len;
-
-	if (len < SEAL_TAG ||
-	    gnutls_aead_cipher_decrypt(s->cipher, nonce, SEAL_NONCE, about, about_len, SEAL_TAG, in,
-				       len, out, &n) < 0 ||
-	    n != len - SEAL_TAG)
+	if (len < SEAL_TAG)
+		return -EBADMSG;
+	len -= SEAL_TAG;
+	if (!begin_message(s, nonce, about, about_len) ||
+	    gcry_cipher_ctl(s->cipher, GCRYCTL_SET_DECRYPTION_TAG, (void *)(in + len), SEAL_TAG) ||
+	    gcry_cipher_decrypt(s->cipher, out, len, in, len))
 		return -EBADMSG;
 	return 0;
 }

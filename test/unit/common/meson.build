@@ -23,6 +23,7 @@ unit_tests += {
   'common_proc': [[], [dep_common]],
   'common_published_port': [[], [dep_common, dep_policy]],
   'common_resolver': [[], [dep_common]],
+  'common_seal': [[], [dep_tls]],
   'common_settings': [[], [dep_common]],
   'common_sock_diag': [[], [dep_common]],
   'common_tls': [[], [dep_tls]],
