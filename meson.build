@@ -1,7 +1,8 @@
 project('mosix', 'c',
   version: '0.8.0',
   license: 'GPL-2.0-or-later',
-  meson_version: '>= 1.1',
+  meson_version: '>= 1.0',
+  subproject_dir: 'conf/subprojects',
   default_options: [
     'c_std=gnu17',
     'warning_level=3',
@@ -35,6 +36,11 @@ relaxed = [
 ]
 add_project_arguments(cc.get_supported_arguments(warnings + relaxed), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', language: 'c')
+glibc_minor = cc.get_define('__GLIBC_MINOR__', prefix: '#include <features.h>').to_int()
+if glibc_minor < 41 or not cc.has_header_symbol('linux/fs.h', 'PROCMAP_QUERY')
+  compat = meson.current_source_dir() / 'common' / 'compat'
+  add_project_arguments('-include' + compat / 'missing.h', '-idirafter' + compat, language: 'c')
+endif
 if fuzzing
   if cc.get_id() != 'clang'
     error('-Dfuzz=true needs clang (CC=clang)')
@@ -53,13 +59,22 @@ if cc.get_id() == 'clang'
 endif
 if not sanitized and not fuzzing and get_option('optimization') not in ['0', 'plain']
   # This also clears local arrays at each call, so large buffers on busy paths are static.
-  add_project_arguments(cc.get_supported_arguments('-fhardened'), language: 'c')
+  hardening = cc.get_supported_arguments('-fhardened')
+  if hardening.length() == 0 and cc.get_id() == 'gcc'
+    hardening = cc.get_supported_arguments('-ftrivial-auto-var-init=zero', '-fstack-protector-strong',
+      '-fstack-clash-protection', '-fcf-protection')
+    if cc.get_define('_FORTIFY_SOURCE') == ''
+      hardening += ['-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3']
+    endif
+  endif
+  add_project_arguments(hardening, language: 'c')
   add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 endif
 if not sanitized and not fuzzing
   # Each job starts two of our programs, which would otherwise relocate all protobuf descriptors.
   add_project_arguments('-ffunction-sections', '-fdata-sections', language: 'c')
-  add_project_link_arguments('-Wl,--gc-sections,-z,pack-relative-relocs', language: 'c')
+  # An older glibc ignores packed relocations.
+  add_project_link_arguments('-Wl,--gc-sections' + (glibc_minor < 36 ? '' : ',-z,pack-relative-relocs'), language: 'c')
 endif
 if sanitized
   # Instrumentation makes the compiler see paths that are not there.
@@ -80,7 +95,9 @@ sbindir = get_option('prefix') / get_option('sbindir')
 dep_ev = declare_dependency(dependencies: cc.find_library('ev'))
 dep_gnutls = dependency('gnutls', version: '>= 3.7').as_system()
 dep_protobuf = dependency('libprotobuf-c').as_system()
+# Where these two are missing or too old, meson fetches them (conf/subprojects).
 dep_fuse = dependency('fuse3', version: '>= 3.17').as_system()
+dependency('criu', version: '>= 4.1')
 dep_cmocka = dependency('cmocka', required: get_option('tests')).as_system()
 protoc_c = find_program('protoc-c')
 

@@ -160,7 +160,7 @@ mosixctl = executable('mosixctl',
   'web/commands.c', 'web/server.c',
   c_args: ['-DMOSIX_WEBDIR="@0@"'.format(webdir)],
   include_directories: root_inc,
-  dependencies: [dep_ctl, dependency('libmicrohttpd', version: '>= 1.0').as_system()],
+  dependencies: [dep_ctl, dependency('libmicrohttpd', version: '>= 0.9.75').as_system()],
   install: true,
 )
 install_subdir('web/page', install_dir: webdir, strip_directory: true)

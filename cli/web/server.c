@@ -58,7 +58,7 @@ static enum MHD_Result send_response(struct MHD_Connection *c, unsigned int stat
 
 static struct MHD_Response *response_of(const char *text)
 {
-	return MHD_create_response_from_buffer_copy(strlen(text), text);
+	return MHD_create_response_from_buffer(strlen(text), (void *)text, MHD_RESPMEM_MUST_COPY);
 }
 
 static enum MHD_Result send_error(struct MHD_Connection *c, unsigned int status, const char *text)

@@ -5,7 +5,7 @@
  * no rights and frees no file.
  */
 #define FUSE_USE_VERSION FUSE_MAKE_VERSION(3, 17)
-#include <fuse3/fuse_lowlevel.h>
+#include <fuse_lowlevel.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,8 @@
 
 # new_files FIND-TEST...: lists the files that pass the tests of find(1) and that old-files does not name
 new_files() {
-	find . \( -name '.?*' -o -path './build*' -o -name corpus \) -prune -o -type f \( "$@" \) -printf '%P\n' |
+	find . \( -name '.?*' -o -path './build*' -o -name corpus -o -name subprojects \) -prune -o \
+		-type f \( "$@" \) -printf '%P\n' |
 		awk 'NR == FNR { old[$0]; next } !($0 in old)' test/lint/old-files - | sort
 }
 

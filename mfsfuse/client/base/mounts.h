@@ -4,7 +4,7 @@
 #define MOSIX_MFSFUSE_CLIENT_BASE_MOUNTS_H
 
 #define FUSE_USE_VERSION FUSE_MAKE_VERSION(3, 17)
-#include <fuse3/fuse_lowlevel.h>
+#include <fuse_lowlevel.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>

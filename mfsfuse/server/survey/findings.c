@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbit.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/fanotify.h>
@@ -98,6 +97,12 @@ bool findings_watch(struct change_queue *changes, int dir)
 	return change_queue_watch(changes, FAN_MARK_INODE, mask, dir) == 0;
 }
 
+/* @path lies in at least one system tree. */
+static int last_tree_around(const char *path)
+{
+	return 31 - __builtin_clz(system_trees_around(path));
+}
+
 static bool is_top(const char *path)
 {
 	return !strchr(path + 1, '/');
@@ -123,8 +128,7 @@ static void descend(struct walk *w, int dir, const char *name)
 	if (fd == -ENOENT || fd == -ENOTDIR || fd == -ELOOP)
 		return;
 	if (w->depth == DEPTH_MAX ||
-	    w->f->directories[stdc_bit_width(system_trees_around(w->path)) - 1]++ >=
-		    DIRECTORIES_MAX)
+	    w->f->directories[last_tree_around(w->path)]++ >= DIRECTORIES_MAX)
 		findings_unseal(w->f, w->path, "lies in too large a tree");
 	else if (is_top(w->path) && !is_suitable_mount(fd))
 		findings_unseal(w->f, w->path, "has an unsuitable file system");
