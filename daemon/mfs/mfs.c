@@ -18,6 +18,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/mfs/kernel_fixes.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
 #include "common/system/wait_status.h"
@@ -436,8 +437,18 @@ const Mosix__MfsServerStats *mfs_served(const struct mosixd *d)
 	return d->mfs->server_stats;
 }
 
+static void mark_kernel_fixes(const struct mosixd *d)
+{
+	if (!d->config.conf.kernel_fixes)
+		(void)unlink(KERNEL_FIXES_MARK);
+	else if (mknod(KERNEL_FIXES_MARK, S_IFREG | 0644, 0) < 0 && errno != EEXIST)
+		log_warn("Cannot create %s, so kernel_fixes has no effect: %s", KERNEL_FIXES_MARK,
+			 strerror(errno));
+}
+
 void mfs_reload(struct mosixd *d)
 {
+	mark_kernel_fixes(d);
 	for (size_t i = 0; i < SLOTS; i++)
 		send_config(&d->mfs->slots[i], false);
 }
@@ -493,6 +504,7 @@ int mfs_new(struct mosixd *d, struct err *e)
 	/* Do not even stat() the directory: the file system mounted there may hang. */
 	if (mkdir(CONF_MFS_MOUNT, 0755) < 0 && errno != EEXIST)
 		return err_sys(e, -errno, "Cannot make %s", CONF_MFS_MOUNT);
+	mark_kernel_fixes(d);
 	mfs_mount_state_init(&d->mfs->mount);
 	d->mfs->slots[CLIENT].mount = &d->mfs->mount;
 	slot_init(d, SERVER, "mosix-mfsd", LIBEXECDIR "/mosix-mfsd", NULL, NULL);

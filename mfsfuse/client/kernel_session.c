@@ -217,9 +217,10 @@ static int mount_new(const struct connection *c, struct err *e)
 		 MFS_DATA_MAX, c->options);
 	if (mount("mosix", path, MOUNT_TYPE_MFS, MS_NOSUID | MS_NODEV, options) < 0)
 		return err_sys(e, -errno, "cannot mount on %s", path);
-	if (c == &ordinary && !kernel_resends(kernel_number()))
+	if (c == &ordinary && !kernel_resends(kernel_running()))
 		log_warn("This kernel cannot repeat its requests: if mosix-mfs dies, open files "
-			 "are lost. Use Linux 6.12.96, 6.18.39, 7.1.4 or later");
+			 "are lost. Use Linux 6.12.96, 6.18.39, 7.1.4 or later, or see "
+			 "kernel_fixes in mosixd.conf(5)");
 	return 0;
 }
 
@@ -240,7 +241,7 @@ static void mount_sealed(void)
 
 	if (!is_mounted(&sealed)) {
 		h->sealed_has_init = h->sealed_is_primed = false;
-		if (kernel_resends(kernel_number()) && mount_new(&sealed, &e) < 0)
+		if (kernel_resends(kernel_running()) && mount_new(&sealed, &e) < 0)
 			log_warn("Jobs will read their system trees more slowly: %s", e.text);
 	}
 	if (h->sealed_has_init ||
@@ -271,7 +272,7 @@ static int request_resend(struct err *e)
 {
 	const struct fuse_out_header h = {.len = sizeof(h), .error = FUSE_NOTIFY_RESEND};
 
-	if (!kernel_resends(kernel_number()))
+	if (!kernel_resends(kernel_running()))
 		return err_set(e, -ENOTSUP, "this kernel cannot repeat its requests");
 	if (write(ordinary.fd, &h, sizeof(h)) < 0 ||
 	    (is_mounted(&sealed) && write(sealed.fd, &h, sizeof(h)) < 0 &&

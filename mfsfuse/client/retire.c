@@ -97,7 +97,7 @@ int client_retire(pid_t pid, struct err *e)
 		return err_sys(e, r, "the files that are mapped through it cannot be listed");
 	if (r > 0)
 		return err_set(e, -EBUSY, "process %d has mapped a file for writing through it", r);
-	if (kernel_resends(kernel_number()))
+	if (kernel_resends(kernel_running()))
 		return retire_kill(e);
 	r = freeze_drained(pid, mount, e);
 	if (r == 0)

@@ -27,11 +27,11 @@ void client_init(void *data, struct fuse_conn_info *conn)
 		fuse_set_feature_flag(conn, wanted[i]);
 	for (size_t i = 0; i < ARRAY_SIZE(unwanted); i++)
 		fuse_unset_feature_flag(conn, unwanted[i]);
-	if (kernel_keeps_whole_links(kernel_number()))
+	if (kernel_keeps_whole_links(kernel_running()))
 		fuse_set_feature_flag(conn, FUSE_CAP_CACHE_SYMLINKS);
 	/* Without it the kernel can only remove names, which unmounts what is mounted there. */
 	deleg_allow(conn->capable & FUSE_CAP_EXPIRE_ONLY);
-	client.expires_absence = kernel_expires_absence(kernel_number());
+	client.expires_absence = kernel_expires_absence(kernel_running());
 	conn->max_read = conn->max_write = MFS_DATA_MAX;
 	conn->max_readahead = 8 * MFS_DATA_MAX;
 	/* Passthrough lets us refuse mappings (cache/refused_mappings.h). */

@@ -14,16 +14,14 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/compat/missing.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/wire/start_thread.h"
-
-#ifndef FAN_PRE_ACCESS
-#define FAN_PRE_ACCESS 0x00100000
-#endif
 
 #define DECIDING_MAX 256u
 #define EVENTS_AT_ONCE 32
@@ -39,15 +37,25 @@
 #define HAS_OWN_DESCRIPTORS true
 #endif
 
+static int gate_respond(const struct gate_event *event, uint32_t verdict)
+{
+	const struct fanotify_response response = {event->fd, verdict};
+
+	return write(event->gate->fan, &response, sizeof(response)) < 0 ? -errno : 0;
+}
+
 static void gate_answer(const struct gate_event *event, bool allow)
 {
-	const uint32_t error = event->gate->error == EPERM ? 0 : event->gate->error << ERRNO_SHIFT;
-	const struct fanotify_response response = {event->fd, allow ? FAN_ALLOW : FAN_DENY | error};
+	const uint32_t error = TEST_NUMBER("mfs/refusal", event->gate->error);
+	int r = gate_respond(event, allow ? FAN_ALLOW : FAN_DENY | error << ERRNO_SHIFT);
 
+	/* This kernel can refuse only with EPERM. */
+	if (r == -EINVAL && !allow)
+		r = gate_respond(event, FAN_DENY);
 	/* ENOENT: a signal has killed the process that waited. */
-	if (write(event->gate->fan, &response, sizeof(response)) < 0 && errno != ENOENT)
+	if (r < 0 && r != -ENOENT)
 		log_warn("Cannot answer the fanotify event that blocks process %d: %s",
-			 (int)event->tid, strerror(errno));
+			 (int)event->tid, strerror(-r));
 	close(event->fd);
 }
 

@@ -31,7 +31,7 @@ struct gate {
 	/* Runs in a thread of its own and may block. Returns false to refuse the call. */
 	bool (*decide)(const struct gate_event *event);
 	/*
-	 * The errno of a refused call; before Linux 6.14 only EPERM works. If this is set, the gate
+	 * The errno of a refused call; before Linux 6.14 it becomes EPERM. If this is set, the gate
 	 * also refuses calls when too many wait for a decision.
 	 */
 	uint32_t error;

@@ -19,10 +19,6 @@
 #include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/wire/kernel_features.h"
 
-#ifndef STATX_MNT_ID_UNIQUE
-#define STATX_MNT_ID_UNIQUE 0x4000U
-#endif
-
 /*
  * File timestamps are as coarse as the clock tick on most file systems, and whole seconds (FAT:
  * two) on some.
@@ -159,7 +155,7 @@ static struct statx root_id;
 
 int handles_init(void)
 {
-	server.fine_times = kernel_number() >= KERNEL(6, 13, 0);
+	server.fine_times = kernel_has_fine_times();
 	if (statx(server.root, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE,
 		  &root_id))
 		return -errno;

@@ -12,7 +12,6 @@
 #include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/changes/gate_call.h"
 #include "mfsfuse/server/sharing/questions.h"
-#include "mfsfuse/wire/kernel_features.h"
 
 struct program_key {
 	uint64_t dev, ino;
@@ -101,6 +100,7 @@ static bool decide(const struct gate_event *event)
 static struct gate gate = {
 	.needs_decision = needs_decision,
 	.decide = decide,
+	.error = ETXTBSY,
 	.waits_for_leases = true, /* for the brief lease of lease_is_alone() */
 	.is_evictable = true,
 	.fan = -1,
@@ -108,7 +108,6 @@ static struct gate gate = {
 
 void running_programs_start(void)
 {
-	gate.error = kernel_number() >= KERNEL(6, 14, 0) ? ETXTBSY : EPERM;
 	gate_start(&gate);
 }
 
