@@ -250,7 +250,7 @@ dep_jansson = dependency('jansson', version: '>= 2.10').as_system()
 
 # A node's part of "mosixctl check". A separate program, as it blocks on network and user database.
 executable('mosix-check', 'check/firewall.c', 'check/firewall_rules.c', 'check/main.c',
-  'check/old_processes.c', 'check/ports.c',
+  'check/old_processes.c', 'check/ports.c', 'check/system.c',
   include_directories: root_inc,
   dependencies: [dep_daemon, dep_jansson, dependency('libnftables').as_system()],
   install: true,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-check collects this node's part of "mosixctl check": which nodes it reaches (ports.c), its
- * users, host name, CPU, clock and firewall, what runs old code, and whether mosixd starts at boot.
- * mosixd runs it as a separate process (daemon/api/check_request.c) because it blocks on the
- * network and on the user database. It reads one "NUMBER ADDRESS PORT" line per node from
+ * users, host name, CPU, clock, firewall and system, what runs old code, and whether mosixd starts
+ * at boot. mosixd runs it as a separate process (daemon/api/check_request.c) because it blocks on
+ * the network and on the user database. It reads one "NUMBER ADDRESS PORT" line per node from
  * descriptor 4 and the list of old_processes.h from 5, and writes a JSON object to descriptor 3.
  */
 #include <arpa/inet.h>
@@ -31,6 +31,7 @@
 #include "daemon/check/firewall.h"
 #include "daemon/check/old_processes.h"
 #include "daemon/check/ports.h"
+#include "daemon/check/system.h"
 
 #define OUT_FD 3
 #define NODES_FD 4
@@ -169,6 +170,7 @@ static int write_report(const struct conf *c, const struct check_targets *t, int
 	json_object_set_new(o, "old_code", old_processes_json(PROCESSES_FD));
 	json_object_set_new(o, "forward_blocks", firewall_blocks_json(c->pool));
 	json_object_set_new(o, "has_gateway", json_boolean(if_nametoindex(GATEWAY_DEVICE)));
+	json_object_set_new(o, "system", system_json());
 	add_own_name(o);
 	add_cpu(o);
 	/* Take the time last, since it is compared with the time at which the answer arrives. */

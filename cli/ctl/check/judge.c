@@ -16,9 +16,9 @@
 
 #define CLOCK_MS 1000 /* tolerated skew: file times are compared between nodes */
 
-const char *const check_names[] = {"nodes",    "ports",   "keys", "clocks", "users",
-				   "names",    "cpus",    "criu", "boot",   "settings",
-				   "firewall", "upgrade", NULL};
+const char *const check_names[] = {"nodes",    "ports",   "keys",     "clocks", "users",
+				   "names",    "cpus",    "criu",     "boot",   "settings",
+				   "firewall", "upgrade", "security", NULL};
 
 void findings_done(struct findings *f)
 {
@@ -371,16 +371,13 @@ void check_judge(const struct checked_node *nodes, size_t count, struct findings
 	judge_users(nodes, count, ret);
 	judge_cpus(nodes, count, ret);
 	judge_settings(nodes, count, ret);
+	judge_systems(nodes, count, ret);
 	for (size_t i = 0; i < count; i++) {
 		const struct checked_node *n = &nodes[i];
 
 		judge_host_name(n, ret);
 		judge_firewall(n, ret);
 		judge_old_code(n, ret);
-		if (n->criu_problem && *n->criu_problem)
-			finding_add(ret, "criu", false,
-				    format_text("jobs cannot move to or from %s", n->name),
-				    format_text("%s", n->criu_problem));
 		if (json_is_false(json_object_get(n->report, "enabled")))
 			finding_add(ret, "boot", true,
 				    format_text("mosixd will not start at the next boot of %s",

@@ -30,6 +30,8 @@ void judge_users(const struct checked_node *nodes, size_t count, struct findings
 void judge_cpus(const struct checked_node *nodes, size_t count, struct findings *f);
 /* firewall.c */
 void judge_firewall(const struct checked_node *n, struct findings *f);
+/* system.c */
+void judge_systems(const struct checked_node *nodes, size_t count, struct findings *f);
 /* old_code.c */
 void judge_old_code(const struct checked_node *n, struct findings *f);
 

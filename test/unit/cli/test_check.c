@@ -239,6 +239,44 @@ static void malformed_reports(void **state)
 	}
 }
 
+static void set_system(unsigned int node, const char *json)
+{
+	assert_int_equal(
+		json_object_set_new(nodes[node].report, "system", json_loads(json, 0, NULL)), 0);
+}
+
+static void remedy_for_criu_fits_the_distribution(void **state)
+{
+	static const char *const cases[][2] = {
+		{"{\"id\": \"debian\", \"version\": \"12\"}", "source package"},
+		{"{\"id\": \"ubuntu\"}", "ppa:criu/ppa"},
+		{"{\"id\": \"rocky\"}", "dnf upgrade criu"},
+		{"{}", "Too old. See"},
+	};
+
+	nodes[1].criu_problem = "Too old.";
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		set_system(1, cases[i][0]);
+		assert_only_finding("criu", false, "to or from n2");
+		assert_non_null(strstr(f.list[0].remedy, cases[i][1]));
+	}
+}
+
+/* The other nodes are too old to describe their systems. */
+static void security_modules(void **state)
+{
+	set_system(0, "{\"selinux\": \"1\", \"context\": \"system_u:system_r:mine_t:s0\"}");
+	assert_only_finding("security", true, "SELinux is enforcing on n1");
+	assert_string_equal(strrchr(f.list[0].remedy, ' '), " mine_t");
+	set_system(0, "{\"apparmor\": \"mine (enforce)\"}");
+	assert_only_finding("security", true, "on n1 with the profile mine");
+	set_system(0, "{\"selinux\": \"0\"}");
+	judge();
+	assert_int_equal(f.count, 0);
+	set_system(2, "{\"apparmor\": \"unconfined\"}");
+	assert_only_finding("security", true, "SELinux is on at n1, but not at n3");
+}
+
 #define WITH_NODES(test) cmocka_unit_test_setup_teardown(test, make_nodes, free_nodes)
 
 int main(void)
@@ -254,6 +292,8 @@ int main(void)
 		WITH_NODES(absent_nodes),
 		WITH_NODES(firewall),
 		WITH_NODES(old_code),
+		WITH_NODES(remedy_for_criu_fits_the_distribution),
+		WITH_NODES(security_modules),
 		WITH_NODES(malformed_reports),
 	};
 
