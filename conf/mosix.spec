@@ -1,0 +1,108 @@
+# The package for Fedora and RHEL 10; doc/manual/setup.md has the commands.
+
+# No test builds with link-time optimisation, and some of our code is copied into jobs byte by byte.
+%global _lto_cflags %{nil}
+%global __provides_exclude_from ^%{_libexecdir}/mosix/
+
+Name:           mosix
+Version:        0.8.0
+Release:        1%{?dist}
+Summary:        Makes a group of Linux machines work like one
+License:        GPL-2.0-or-later
+Source0:        mosix.tar.gz
+ExclusiveArch:  x86_64
+
+BuildRequires:  gcc
+BuildRequires:  glibc-static
+BuildRequires:  libev-devel
+BuildRequires:  mandoc
+BuildRequires:  meson >= 1.0
+BuildRequires:  pkgconfig(gnutls) >= 3.7
+BuildRequires:  pkgconfig(jansson)
+BuildRequires:  pkgconfig(libgcrypt) >= 1.10
+BuildRequires:  pkgconfig(liblz4)
+BuildRequires:  pkgconfig(libmicrohttpd) >= 0.9.75
+BuildRequires:  pkgconfig(libnetfilter_conntrack)
+BuildRequires:  pkgconfig(libnftables)
+BuildRequires:  pkgconfig(libnl-3.0)
+BuildRequires:  pkgconfig(libprotobuf-c)
+BuildRequires:  pkgconfig(libsystemd)
+BuildRequires:  pkgconfig(libxxhash)
+BuildRequires:  pkgconfig(libzstd)
+BuildRequires:  pkgconfig(ncursesw)
+BuildRequires:  protobuf-c-compiler
+BuildRequires:  scdoc
+BuildRequires:  uthash-devel
+# On RHEL, meson fetches these two (conf/subprojects).
+%if 0%{?fedora}
+BuildRequires:  criu-devel
+BuildRequires:  fuse3-devel
+%endif
+
+# Jobs start without criu, and "mosixctl check" names one that is too old.
+Recommends:     criu
+Requires:       fuse3
+Requires:       systemd >= 252
+Requires:       tar
+Requires(pre):  coreutils sed
+Requires(post): coreutils sed systemd
+Requires(preun): coreutils sed systemd util-linux
+Requires(postun): coreutils grep systemd
+
+%description
+MOSIX runs a program started with mosix-run on the best node of a cluster,
+and moves it between nodes while it runs: to balance load, before memory runs
+out, or to free a machine for maintenance. The program's terminal, signals,
+files, process IDs and exit status behave as if it had never left the machine
+on which it was started.
+
+This package contains the daemon, the cluster file system (/mfs) and the
+commands. Install it on every node of the cluster.
+
+%prep
+%setup -q -n mosix
+
+%build
+CFLAGS="%{optflags}" LDFLAGS="%{?build_ldflags}" meson setup build --buildtype=plain \
+	--prefix=%{_prefix} --sbindir=%{_sbindir} --libexecdir=%{_libexecdir} -Dwerror=false -Dtests=disabled
+ninja -C build %{?_smp_mflags}
+
+# Both packages run the same scripts. The sections below give them the arguments that dpkg would.
+for script in preinst postinst prerm postrm; do
+	sed 's/deb-systemd-invoke/systemctl/' debian/mosix.$script >build/$script
+done
+
+%install
+meson install -C build --no-rebuild --destdir %{buildroot}
+# The script postinst copies the configuration to /etc when none is there.
+mv %{buildroot}/etc/mosix/mosixd.conf %{buildroot}%{_datadir}/mosix/
+rmdir %{buildroot}/etc/mosix %{buildroot}/etc
+cp -r README.md NEWS.md SECURITY.md ARCHITECTURE.md doc %{buildroot}%{_datadir}/doc/mosix/
+
+%pre -f build/preinst
+
+%post -f build/postinst
+if [ "$1" = 1 ]; then set -- configure ""; else set -- configure upgrade; fi
+
+%preun -f build/prerm
+[ "$1" = 0 ] || exit 0
+set -- remove
+
+%postun -f build/postrm
+[ "$1" = 0 ] || exit 0
+set -- remove
+systemctl daemon-reload 2>/dev/null || true
+
+%files
+%license LICENSE
+%doc %{_datadir}/doc/mosix/
+%{_bindir}/mosix*
+%if "%{_sbindir}" != "%{_bindir}"
+%{_sbindir}/mosixd
+%endif
+%{_sbindir}/mount.*
+%{_libexecdir}/mosix/
+%{_datadir}/mosix/
+%{_datadir}/bash-completion/completions/mosix*
+%{_mandir}/man?/*
+/usr/lib/systemd/system/*
