@@ -114,4 +114,6 @@ subdir('cli')
 subdir('sim')
 subdir('conf')
 subdir('man')
-subdir('test')
+if not get_option('tests').disabled()
+  subdir('test')
+endif
