@@ -280,8 +280,8 @@ Only root can use *init*, *join*, *leave*, *check* and *invite*.
 	Report each problem in the cluster with its remedy, and exit with 1 if there is one; hints
 	do not count. The nodes must answer, reach each other by TCP and UDP in both directions, and
 	agree on keys, clocks, user IDs and cluster-wide settings. The command also checks
-	*criu*(8), which CPUs can exchange jobs, firewalls that block the networks of jobs, and
-	processes that still run old code after an upgrade.
+	*criu*(8), which CPUs can exchange jobs, firewalls that block the networks of jobs,
+	SELinux and AppArmor, and processes that still run old code after an upgrade.
 
 *invite* [*-jq*] [_NAME_ [_ADDRESS_]]
 	Print a token that lets one machine *join* the cluster. The token works once, and expires
@@ -671,8 +671,8 @@ _nodes_ (the number of linked nodes) and _problems_ (as for *check*).
 *invite* prints _token_, _address_ (of this node) and _seconds_ (how long the token is valid).
 
 *check* prints _ok_, _nodes_ (their number) and the arrays _problems_ and _hints_. Their objects
-have _check_ (nodes, ports, keys, clocks, users, names, cpus, criu, boot, settings, firewall or
-upgrade), _text_ and _remedy_.
+have _check_ (nodes, ports, keys, clocks, users, names, cpus, criu, boot, settings, firewall,
+upgrade or security), _text_ and _remedy_.
 
 *mfs* prints _mounts_ (paths), _operations_, _hits_ and the arrays _servers_ and _clients_. Their
 objects have _node_, _connected_, _delegating_, _open_files_, _requests_, _read_bytes_ and

@@ -183,6 +183,15 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	here. That is faster, but can get the job killed; see NEW FILES OF JOBS. With *no*, jobs
 	wait for this node when they create, close or remove a file. Default: *no*.
 
+*kernel_fixes* = *yes* | *no*
+	With *yes*, this node assumes that its kernel has the three fixes of FUSE that Linux 7.1.4
+	has, whatever its version says: for resent requests (CVE-2026-64265), for cached symbolic
+	links, and for the expiry of absent names. Ubuntu and RHEL need this, because they keep the
+	third number of the version at 0. Open files then survive the death of *mosix-mfs*(8), from
+	Linux 6.9 on, and jobs read files faster. If a fix is missing, the node can crash, or
+	programs can see wrong links and miss new files. A change takes full effect at the next
+	boot. Default: *no*.
+
 *own_nfs* = *yes* | *no*
 	With *yes*, a job of this node that starts on another node uses that node's own mount of
 	an NFS export, if both have it at the same path. That is faster, but the job and this node

@@ -50,7 +50,7 @@ static int parse_kernel_version(const char *kernel, uint32_t *ret)
 
 /* Parts of the advice "criu 4.2 or later (…)". WHERE is added if Debian 13's criu is too old. */
 #define NEEDED_VERSION "criu %u.%u or later%s."
-#define WHERE " (the package criu of Debian 14, forky)"
+#define WHERE " (the package criu of Debian 14, if this is Debian 13)"
 
 int criu_usable(const char *kernel, uint32_t version, struct err *e)
 {

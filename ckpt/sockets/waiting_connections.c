@@ -33,11 +33,13 @@
 #define ANSWER_MS 50          /* the kernel usually answers a packet before sendto() returns */
 #define CHECK_TRIES 20
 
-/* glibc's struct tcp_info ends before the peer's window. */
-struct tcp_info_long {
+/* In older releases of glibc, struct tcp_info ends before the peer's window. */
+union tcp_info_long {
+	struct {
+		uint8_t skipped[228];
+		uint32_t snd_wnd;
+	};
 	struct tcp_info known;
-	uint8_t skipped[228 - sizeof(struct tcp_info)];
-	uint32_t snd_wnd;
 };
 
 static bool is_readable(int fd, int timeout_ms)
@@ -51,7 +53,7 @@ static bool is_readable(int fd, int timeout_ms)
 static int save_connection(int fd, bool half_open, Sockets__State *to)
 {
 	Sockets__Connection c = SOCKETS__CONNECTION__INIT;
-	struct tcp_info_long info = {0};
+	union tcp_info_long info = {0};
 	socklen_t len = sizeof(info);
 	_cleanup_free_ uint8_t *data = NULL;
 	struct flow flow;
