@@ -394,7 +394,13 @@ old_file_restored() {
 	assert_eq "$(here grep -c . again)" 20
 }
 
+in_new_cgroup() { # NODE
+	assert_match "$(lab sh -u alice n1 mosix-run -n "$1" cat /proc/self/cgroup </dev/null)" 0::/mosix-jobs.service/jobs/
+}
+new_cgroups() { for n in n1 n2; do wait_for 30 in_new_cgroup $n; done; }
+
 for release in "${releases[@]}"; do
+	[[ $release =~ ${RELEASES:-.} ]] || continue
 	old=${release%:*} old_commit=${release#*:}
 	old_dir=${MOSIX_LAB_CACHE:-/var/cache/mosix-lab}/releases/$old_commit
 	needed "version $old is built" old_version
@@ -410,6 +416,7 @@ for release in "${releases[@]}"; do
 	fi
 	needed "one node is upgraded from $old while jobs and mounts are in use" $step
 	needed "the other is upgraded, and its mosix-mfsd loses neither a lock nor a deleted file" second_node
+	try "once the jobs of $old have gone, new ones run in mosix-jobs.service" new_cgroups
 	old_is_since 0.2.0 || continue
 	try "a job's record and a series of checkpoints of $old are read, and the restored job moves" series_restored
 	try "threads, children and pipes continue from a checkpoint of $old" old_file_restored
