@@ -456,7 +456,7 @@ with the job, and are never free during the move.
 :  It was started by *linux32* or *setarch*, is traced by a debugger, or has its own namespaces. Or
    it is a child of *vfork*(2) that does not execute a program within a second.
 |  (!) A process
-:  It has AMX registers in use, or syscall user dispatch, as in Wine.
+:  It has AMX or APX registers in use, or syscall user dispatch, as in Wine.
 |  A session or process group
 :  A process's session does not come from its present parent, as in a daemon that a subreaper has
    adopted, or its process group was left by its leader.

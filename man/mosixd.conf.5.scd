@@ -140,8 +140,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *any_cpu* = *yes* | *no*
 	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
-	*--on all*. Use it if all programs are built for the least CPU of the cluster. Balancing may
-	then also move them to a CPU with more registers, from which they cannot come home. See "What
+	*--on all*. Use it if all programs are built for the least CPU of the cluster. Unlike with
+	that option, balancing may then also move them to a CPU with more registers, from which they cannot come home. See "What
 	the destination needs" and "Where a job starts" in *mosix*(7). Default: *no*.
 
 # [MOVES]

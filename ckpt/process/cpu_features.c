@@ -150,7 +150,7 @@ static const struct feature {
 };
 
 /* Older releases send every flag of their kernel, and newer ones may know further features. */
-static const char *const instruction_families[] = {"amx", "apx", "avx", UNSHOWN, NULL};
+static const char *const instruction_families[] = {"amx", "apx", "avx", NULL};
 
 static int compare_flags(const void *a, const void *b)
 {
@@ -267,7 +267,7 @@ int cpu_read(struct cpu *ret)
 	if (getauxval(AT_HWCAP2) & KERNEL_ALLOWS_FSGSBASE)
 		names[count++] = "fsgsbase";
 	if (TEST_NUMBER("node/more-instructions", 0))
-		names[count++] = "avx_future";
+		names[count++] = UNSHOWN "avx_future";
 	if (TEST_NUMBER("node/adapts-registers", 1)) {
 		c.registers = CPU_REGISTERS_ADAPTABLE;
 		names[count++] = FROM_CPUID;
@@ -338,20 +338,31 @@ static const char *without_prefix(const char *flag)
 	return strncmp(flag, UNSHOWN, strlen(UNSHOWN)) == 0 ? flag + strlen(UNSHOWN) : flag;
 }
 
-/* Any CPU takes the instructions of MPX, and ignores them unless the program has turned MPX on. */
-static bool is_instruction_flag(const char *flag)
+/* True if a program on @from may use instructions that @flag stands for, and @to can tell of them.
+ */
+static bool is_instruction_flag(const char *flag, const struct cpu *from, const struct cpu *to)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
+	for (size_t i = 0; i < ARRAY_SIZE(features); i++) {
+		const uint64_t sets = features[i].sets;
+
+		/*
+		 * Any CPU takes the instructions of MPX, and ignores them unless MPX is on.
+		 * /proc/cpuinfo may name instructions whose registers are off.
+		 */
 		if (strcmp(without_prefix(features[i].name), flag) == 0)
-			return features[i].sets != XCR0_MPX;
-	return strcmp(flag, "fsgsbase") == 0 || word_list_has_prefix_of(instruction_families, flag);
+			return sets != XCR0_MPX && !(from->xfeatures && sets & ~from->xfeatures);
+	}
+	if (strcmp(flag, "fsgsbase") == 0 || without_prefix(flag) != flag)
+		return true;
+	/* A later kernel has shown it to an older release. */
+	return !cpu_is_from_cpuid(to) && word_list_has_prefix_of(instruction_families, flag);
 }
 
-static bool lacks_instruction(const struct cpu *c, const char *flag)
+static bool lacks_instruction(const struct cpu *from, const struct cpu *c, const char *flag)
 {
 	char unshown[64];
 
-	if (has_flag(c, flag) || !is_instruction_flag(flag))
+	if (has_flag(c, flag) || !is_instruction_flag(flag, from, c))
 		return false;
 	if (without_prefix(flag) != flag)
 		return cpu_is_from_cpuid(c); /* an older node cannot tell */
@@ -372,7 +383,7 @@ size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[
 		/* Most nodes have the same list, and each start compares it. */
 		if (i < to->flag_count && strcmp(to->flags[i], f) == 0)
 			continue;
-		if (!lacks_instruction(to, f))
+		if (!lacks_instruction(from, to, f))
 			continue;
 		if (missing < NAMED_MAX && len < size)
 			len += (size_t)snprintf(list + len, size - len, "%s%.32s",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds threads that use AMX registers (see amx.h). Only ptrace shows which extended registers are
- * in use.
+ * Finds threads that use the registers of AMX or APX (see amx.h). Only ptrace shows which extended
+ * registers are in use.
  */
 #include "ckpt/state/amx.h"
 
@@ -56,13 +56,19 @@ static int check_thread(void *arg, pid_t pid, pid_t tid)
 	pid_t inner = 0;
 	int r;
 
-	r = amx_thread_uses(tid, XCR0_AMX);
+	r = amx_thread_uses(tid, XCR0_AMX | XCR0_APX);
 	if (r == 0 || r == -ESRCH)
 		return 0;
 	proc_ns_pid(pid, &inner);
 	if (r < 0)
 		return err_sys(e, r, "Cannot read the registers of process %d of the job",
 			       (int)inner);
+	if (cpu_xcr0() & XCR0_APX && amx_thread_uses(tid, XCR0_APX) != 0)
+		return err_set(
+			e, -ENOTSUP,
+			"process %d of the job uses the registers of APX, which criu does not "
+			"save; build it without -mapxf",
+			(int)inner);
 	return err_set(e, -ENOTSUP,
 		       "Process %d of the job uses AMX tile registers, which cannot be moved: try "
 		       "again when it has released them.",
@@ -71,7 +77,7 @@ static int check_thread(void *arg, pid_t pid, pid_t tid)
 
 int amx_check(const char *cgroup, struct err *e)
 {
-	if (!(cpu_xcr0() & XCR0_AMX))
+	if (!(cpu_xcr0() & (XCR0_AMX | XCR0_APX)))
 		return 0;
 	return tasks_each_thread(cgroup, check_thread, e);
 }

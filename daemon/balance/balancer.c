@@ -228,7 +228,9 @@ int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *
 			   node_is_reachable(nodes_find(d, a->to)) ? clock_usec() - a->since_usec
 								   : 0,
 			   m->text);
-	if (c && m->text && strstr(m->text, CPU_OWN_KIND))
+	if (c && m->text && strstr(m->text, CPU_NO_WAY_BACK))
+		c->stuck.home_refusals++;
+	else if (c && m->text && strstr(m->text, CPU_OWN_KIND))
 		c->stuck.register_refusals++;
 	if (!m->moved)
 		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s, node_title(d, a->to),

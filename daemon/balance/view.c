@@ -258,6 +258,13 @@ static bool has_new_criu(const struct node *n, const struct node_facts *node)
 	return node_info(n) && node_info(n)->criu_problem && !(node->flags & NODE_NO_MOVES);
 }
 
+static bool must_leave(const struct copy *c)
+{
+	return c->d->admin.drain ||
+	       (jobid_home(c->key.job) != c->d->config.self &&
+		(admin_must_expel(c->d) || sample_facts(c->d)->flags & NODE_OWNER_BUSY));
+}
+
 /* Most reasons for such a refusal last, and each try may stop the job. A drain tries anew. */
 static bool avoids_registers(struct mosixd *d, uint64_t job, const struct node *n)
 {
@@ -266,7 +273,9 @@ static bool avoids_registers(struct mosixd *d, uint64_t job, const struct node *
 	if (!compatibility_changes_registers(&own, n))
 		return false;
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
-		if (c->key.job == job && c->stuck.register_refusals >= REGISTER_REFUSALS_MAX)
+		if (c->key.job == job &&
+		    (c->stuck.register_refusals >= REGISTER_REFUSALS_MAX ||
+		     (c->stuck.home_refusals >= REGISTER_REFUSALS_MAX && !must_leave(c))))
 			return true;
 	return false;
 }

@@ -48,6 +48,7 @@ struct copy_settings {
 struct copy_stuck {
 	uint32_t tries;
 	uint32_t register_refusals; /* moves to a CPU with other registers that have failed */
+	uint32_t home_refusals;     /* such moves that home has refused */
 	int64_t until_usec;
 	char why[160];
 };

@@ -93,7 +93,7 @@ static void job_free(struct job *j)
 	free(j->move.request);
 	free(j->move.problem);
 	cpu_done(&j->cpu_features);
-	cpu_done(&j->cpu_as_saved);
+	cpu_done(&j->former_cpu);
 	free(j);
 }
 

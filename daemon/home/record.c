@@ -86,6 +86,11 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->registers = j->cpu_features.registers;
 	m->n_cpu_flags = j->cpu_features.flag_count;
 	m->cpu_flags = j->cpu_features.flags;
+	m->has_former_xfeatures = m->has_former_xsave_size = j->former_cpu.flag_count > 0;
+	m->former_xfeatures = j->former_cpu.xfeatures;
+	m->former_xsave_size = j->former_cpu.xsave_size;
+	m->n_former_cpu_flags = j->former_cpu.flag_count;
+	m->former_cpu_flags = j->former_cpu.flags;
 	m->has_signal_seq = m->has_signals = true;
 	m->signal_seq = j->signals.seq;
 	m->signals.data = (uint8_t *)j->signals.list;
@@ -218,7 +223,11 @@ struct job *job_load_record(struct mosixd *d, Mosix__JobRecord *m)
 		j->cpu_features.registers = (enum cpu_registers)m->registers;
 	j->cpu_features.flags = steal_ptr(m->cpu_flags);
 	j->cpu_features.flag_count = m->n_cpu_flags;
-	m->n_cpu_flags = 0;
+	j->former_cpu = (struct cpu){.xfeatures = m->former_xfeatures,
+				     .xsave_size = m->former_xsave_size,
+				     .flags = steal_ptr(m->former_cpu_flags),
+				     .flag_count = m->n_former_cpu_flags};
+	m->n_cpu_flags = m->n_former_cpu_flags = 0;
 	PUBLISH(d, job_loaded, j, m);
 	return j;
 }

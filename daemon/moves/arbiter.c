@@ -154,9 +154,6 @@ static int arbiter_commit(struct move *mv)
 	enum handover_phase phase = j->move.phase;
 	int r;
 
-	/* This CPU has accepted the job as it is now, but might refuse its last checkpoint. */
-	if (j->spec->recover && compatibility_changes_registers(&j->cpu_features, n))
-		j->checkpoints.due_usec = clock_usec();
 	r = job_note_cpu(j, n ? node_info(n) : NULL);
 	if (r < 0)
 		return r;
@@ -464,6 +461,8 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 	n = find_unlinked_node(j, target);
 	if (n)
 		return move_queue_add(j, target, who, n, e);
+	if (job_note_changed_registers(j) < 0)
+		return err_sys(e, -ENOMEM, "Cannot move the job");
 	r = compatibility_check(nodes_find(j->d, j->copy.node), target, &j->cpu_features, e);
 	if (r == 0)
 		r = job_spec_check_node(j->spec, target, e);

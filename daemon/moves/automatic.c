@@ -62,7 +62,8 @@ static bool is_safe_place(const struct job *j, const Mosix__MoveRequest *m, cons
 
 	return at && n != at && node_is_reachable(n) && job_spec_allows(j->spec, n->number) &&
 	       gossip_io_facts(n, &facts) && !(facts.flags & closed) &&
-	       facts.mem_free >= m->memory >> 20 &&
+	       (n->self || facts.classes >> j->spec->job_class & 1) &&
+	       job_spec_check_node(j->spec, n, NULL) == 0 && facts.mem_free >= m->memory >> 20 &&
 	       compatibility_check(at, n, &j->cpu_features, NULL) == 0 &&
 	       !compatibility_strands(j->spec, &j->cpu_features, n);
 }
@@ -82,8 +83,7 @@ static int check_way_back(const struct job *j, const Mosix__MoveRequest *m, stru
 	if (!may_stay)
 		return 0;
 	return err_set(e, -ENOTSUP,
-		       "it could not come home from the CPU of %s: move it with mosixctl migrate, "
-		       "or " CPU_OWN_KIND,
+		       CPU_NO_WAY_BACK " %s: move it with mosixctl migrate, or " CPU_OWN_KIND,
 		       node_title(j->d, m->decision->to));
 }
 

@@ -116,10 +116,30 @@ recovered() {
 	lab sh n3 mosixctl undrain
 	lost_on_drained own-xsave
 	wait_for 60 alice sh -c "mosixctl explain $job | grep 'recovery waits for another node than n2.*saves them itself'"
+	restart n1
 	lab sh n3 mosixctl undrain
 	ends_well 3
 }
 ! campaign || try "a job is recovered there if its own kind is closed, or else waits for that" recovered
+
+# The job has a small signal stack at its only checkpoint, but not when it moves.
+lost_after_move() {
+	alice sh -c 'rm -f go out; mkdir first second kept'
+	job=$(alice mosix-run -d -o out -n n3 --on n2,n3 --recover --checkpoint-every 3600 --checkpoint-file kept/saved \
+		sh -c 'cd first; ../registers small-stack; cd ../second; echo second; ../registers plain')
+	wait_for 20 alice grep waits out
+	wait_for 20 alice mosixctl checkpoint "$job" kept/saved
+	alice sh -c 'chmod a-w kept; touch first/go'
+	wait_for 20 alice grep second out
+	moved n2
+	restart n1
+	lose_guests n2
+	alice chmod u+w kept
+	wait_for 60 log_has n1 "Job $job is restored on n3"
+	alice touch second/go
+	ends_well 3
+}
+! campaign || try "a job that is lost after such a move goes back to the CPU of its checkpoint" lost_after_move
 
 # The subshell executes no program, so it can leave only by a split.
 worker_splits() {

@@ -28,6 +28,7 @@
 #include "daemon/home/saved/family_save.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/saved/save_notice.h"
+#include "daemon/home/start/placement.h"
 
 #define FIRST_RETRY_SECONDS 2u
 #define RETRY_SECONDS 60u
@@ -214,9 +215,11 @@ int checkpoint_order(struct job *j, const struct requester *who, const char *pat
 	/* The time serves as a request number that no earlier daemon has used. */
 	const struct checkpoint_task task = {
 		.req = (uint64_t)clock_usec(), .path = path, .parking = parking};
-	const int r = j->spec->spread ? family_save_begin(j, path, e)
-				      : checkpoint_send_order(j, &task, e);
+	int r = job_note_changed_registers(j);
 
+	if (r < 0)
+		return err_sys(e, r, "Cannot save the job");
+	r = j->spec->spread ? family_save_begin(j, path, e) : checkpoint_send_order(j, &task, e);
 	if (r < 0)
 		return r;
 	j->checkpoints.req = task.req;

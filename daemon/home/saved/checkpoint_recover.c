@@ -21,6 +21,7 @@
 #include "daemon/base/storage/journal.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/gossip/gossip_io.h"
+#include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
@@ -183,18 +184,22 @@ static bool plan_way_back(struct job *j, const char *why)
 	return c->goes_back;
 }
 
-/* A CPU on which the job has not run adds nothing to its needs. Returns true if it had added. */
-static bool forget_other_cpu(struct job *j, bool has_run)
+/*
+ * A CPU has refused the checkpoint, which must then be from one with other registers. If the job
+ * has last run on the refusing kind, it now needs its former CPU again. Returns false if it has
+ * none.
+ */
+static bool return_to_saved_cpu(struct job *j)
 {
-	const bool has_added = j->cpu_as_saved.flag_count;
-
-	if (has_added && !has_run) {
-		cpu_done(&j->cpu_features);
-		j->cpu_features = j->cpu_as_saved;
-		j->cpu_as_saved = (struct cpu){0};
-	}
-	cpu_done(&j->cpu_as_saved);
-	return has_added;
+	if (compatibility_changes_registers(&j->cpu_features, nodes_find(j->d, j->copy.node)))
+		return true;
+	if (!j->former_cpu.flag_count)
+		return false;
+	j->former_cpu.registers = j->cpu_features.registers;
+	cpu_done(&j->cpu_features);
+	j->cpu_features = j->former_cpu;
+	j->former_cpu = (struct cpu){0};
+	return true;
 }
 
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
@@ -202,8 +207,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 	const bool is_cpu_refused = m->error && m->text && strstr(m->text, CPU_OWN_KIND);
 	struct err e;
 
-	if (forget_other_cpu(j, !m->refused && !is_cpu_refused) && is_cpu_refused &&
-	    may_recover(j)) {
+	if (is_cpu_refused && may_recover(j) && return_to_saved_cpu(j)) {
 		err_set(&e, 0, "its recovery waits for another node than %s: %s",
 			node_title(j->d, j->copy.node), m->text);
 		deputy_send_notice(j, e.text);
@@ -231,6 +235,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->end.reason[0] = '\0';
 		j->checkpoints.lost_on = 0;
 		j->checkpoints.goes_back = j->keeps_registers = false;
+		(void)job_note_changed_registers(j);
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
 		(void)job_write_record(j);
 		save_notice_restored(j);
@@ -257,12 +262,21 @@ static bool can_restore_on(const struct node *n, const struct job *j, bool may_a
 static bool needs_other_registers(const struct job *j)
 {
 	struct node_facts facts;
+	bool awaits_link = false;
 
 	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next)
 		if (can_restore_on(n, j, false) &&
 		    !(gossip_io_facts(n, &facts) && facts.flags & NODE_DRAINING))
 			return false;
-	return true;
+	/* A large cluster has few links, and only a link tells of a node's CPU. */
+	for (struct node *n = nodes_first(j->d); n; n = n->hh.next) {
+		if (node_is_linked(n) || !link_can_be_made(n) ||
+		    !job_spec_allows(j->spec, n->number))
+			continue;
+		link_make(n);
+		awaits_link = true;
+	}
+	return !awaits_link;
 }
 
 /* Begins behind the job's last node, which may have refused it. */
@@ -356,7 +370,6 @@ void recovery_on_link_down(struct job *j)
 
 	if (j->life.state != LIFE_RECOVERY_UNSAFE || !may_recover(j))
 		return;
-	(void)forget_other_cpu(j, false);
 	err_set(&why, 0, "%s", j->end.reason);
 	job_end(j, NULL, why.text);
 }
@@ -377,10 +390,8 @@ void recovery_record(struct job *j, const struct node *n)
 	j->usage.cpu_usec = j->usage.net_bytes = 0;
 	j->checkpoints.is_seen_running = false;
 	j->checkpoints.recoveries++;
-	cpu_done(&j->cpu_as_saved);
-	if (compatibility_changes_registers(&j->cpu_features, n))
-		r = cpu_add_node(&j->cpu_as_saved, &j->cpu_features);
-	if (r == 0)
+	/* A CPU with other registers counts only once it has taken the job. */
+	if (!compatibility_changes_registers(&j->cpu_features, n))
 		r = job_note_cpu(j, node_info(n));
 	if (r == 0)
 		r = job_write_record(j);

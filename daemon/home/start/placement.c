@@ -13,6 +13,7 @@
 #include <strings.h>
 
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
@@ -174,5 +175,21 @@ int job_note_cpu(struct job *j, const Mosix__NodeInfo *info)
 	if (!info)
 		return 0;
 	node = cpu_of_node(info);
+	/* This CPU has accepted the job as it is now, but might refuse its last checkpoint. */
+	if (j->spec->recover && j->cpu_features.flag_count &&
+	    !cpu_has_same_registers(&j->cpu_features, &node)) {
+		j->checkpoints.due_usec = clock_usec();
+		cpu_done(&j->former_cpu);
+		if (cpu_add_node(&j->former_cpu, &j->cpu_features) < 0)
+			return -ENOMEM;
+	}
 	return cpu_add_node(&j->cpu_features, &node);
+}
+
+int job_note_changed_registers(struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	return compatibility_changes_registers(&j->cpu_features, n) ? job_note_cpu(j, node_info(n))
+								    : 0;
 }

@@ -22,5 +22,10 @@ int job_choose_node(struct mosixd *d, const Mosix__JobStart *m, struct node **re
 void job_note_placement(struct job *j, const struct balance_decision *dec);
 /* Adds the CPU features of a node where the job may run. Returns 0 or a negative errno. */
 int job_note_cpu(struct job *j, const Mosix__NodeInfo *info);
+/*
+ * The same for the node on which the job runs, if that has other registers. Call it before a move
+ * or a checkpoint, because a restart of mosixd may have lost the result of a recovery.
+ */
+int job_note_changed_registers(struct job *j);
 
 #endif

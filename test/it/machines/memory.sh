@@ -121,7 +121,7 @@ swapped_counted() { # [VARIABLE=VALUE]
 	assert_between $(($(on 1 cat $jobs_group/memory.swap.current) >> 20)) 80 105 "MiB in the swap"
 	on 1 mosixctl kill -STOP "$id" # the report of the stop has a new size
 	wait_for 100 is_stopped
-	size_is 100 115
+	size_is 95 115 # the kernel counts in batches
 }
 
 # ---------------------------------------------------------------- shortage

@@ -78,6 +78,21 @@ static void test_flags_that_linux_hides(void **state)
 	assert_false(subset("avx_ifma", "x86_64", NULL));
 }
 
+/* The record of an older release must suit the very machine on which it was made. */
+static void test_flags_that_only_linux_shows(void **state)
+{
+	struct cpu old = parse("avx avx512bw"), own = parse("avx x86_64");
+
+	old.xfeatures = own.xfeatures = XCR0_SSE | XCR0_AVX;
+	assert_true(cpu_is_suitable(&old, &own, "n2", NULL));
+	old.xfeatures = own.xfeatures = XCR0_SSE | XCR0_AVX | XCR0_AVX512;
+	assert_false(cpu_is_suitable(&old, &own, "n2", NULL));
+	assert_true(subset("avx_of_a_later_kernel", "x86_64", NULL));
+	assert_false(subset("avx_of_a_later_kernel", "fpu", NULL));
+	cpu_done(&old);
+	cpu_done(&own);
+}
+
 #define ADAPTABLE .registers = CPU_REGISTERS_ADAPTABLE
 static const struct cpu haswell = {.xfeatures = 0x7, .xsave_size = 832, ADAPTABLE},
 			skylake = {.xfeatures = 0x2ff, .xsave_size = 2696, ADAPTABLE},
@@ -196,6 +211,7 @@ int main(void)
 		cmocka_unit_test(test_many_missing),
 		cmocka_unit_test(test_registers),
 		cmocka_unit_test(test_flags_that_linux_hides),
+		cmocka_unit_test(test_flags_that_only_linux_shows),
 		cmocka_unit_test(test_older_releases),
 		cmocka_unit_test(test_way_of_a_job),
 		cmocka_unit_test(test_layout),
