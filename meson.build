@@ -36,6 +36,8 @@ relaxed = [
 ]
 add_project_arguments(cc.get_supported_arguments(warnings + relaxed), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', language: 'c')
+# From gcc 15 on, {0} would clear only the first member of a union.
+add_project_arguments(cc.get_supported_arguments('-fzero-init-padding-bits=unions'), language: 'c')
 glibc_minor = cc.get_define('__GLIBC_MINOR__', prefix: '#include <features.h>').to_int()
 if glibc_minor < 41 or not cc.has_header_symbol('linux/fs.h', 'PROCMAP_QUERY')
   compat = meson.current_source_dir() / 'common' / 'compat'
