@@ -68,8 +68,10 @@ CFLAGS="%{optflags}" LDFLAGS="%{?build_ldflags}" meson setup build --buildtype=p
 ninja -C build %{?_smp_mflags}
 
 # Both packages run the same scripts. The sections below give them the arguments that dpkg would.
+# rpm may run them in namespaces of their own, where they would miss the node's mounts and network.
 for script in preinst postinst prerm postrm; do
-	sed 's/deb-systemd-invoke/systemctl/' debian/mosix.$script >build/$script
+	sed -E 's/deb-systemd-invoke/systemctl/; s,^\s*(umount|\S*/mosix-gateway) ,nsenter -t 1 -m -n &,' \
+		debian/mosix.$script >build/$script
 done
 
 %install
