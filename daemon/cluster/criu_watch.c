@@ -14,6 +14,8 @@
 #include "daemon/cluster/node_info.h"
 #include "daemon/cluster/nodes.h"
 
+#define RETRY_TICKS 5
+
 /* Identifies the contents of a file; all zero if there is none. */
 struct stamp {
 	uint64_t dev, ino;
@@ -23,6 +25,7 @@ struct stamp {
 static struct ev_periodic tick;
 static struct stamp known[CRIU_PATH_COUNT];
 static bool must_ask, is_asking, has_ticked;
+static unsigned int silent_ticks; /* for which criu has not run */
 static pthread_t asker;
 /* The asker's, until it is joined. */
 static uint32_t answer;
@@ -38,6 +41,14 @@ static void look_at_files(void)
 			now[i] = (struct stamp){st.st_dev, st.st_ino, st.st_ctim};
 	must_ask |= memcmp(now, known, sizeof(now)) != 0;
 	memcpy(known, now, sizeof(now));
+}
+
+static bool is_installed(void)
+{
+	for (size_t i = 0; i < CRIU_PATH_COUNT; i++)
+		if (known[i].ino)
+			return true;
+	return false;
 }
 
 static void *ask_criu(void *arg)
@@ -78,6 +89,9 @@ static void on_tick(struct ev_loop *loop, struct ev_periodic *w, int revents)
 		take_answer(w->data);
 	}
 	look_at_files();
+	/* A package manager may install criu before its libraries. */
+	if (!d->own_info->criu_version && is_installed())
+		must_ask |= ++silent_ticks % RETRY_TICKS == 0;
 	if (must_ask && pthread_create(&asker, NULL, ask_criu, NULL) == 0) {
 		is_asking = true;
 		must_ask = false;

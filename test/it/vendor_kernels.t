@@ -56,6 +56,15 @@ selinux_is_named() {
 	has_finding security 'hint: SELinux is on at n3, but not at n1, n2, n4'
 }
 
+criu_comes_before_its_libraries() {
+	printf '#!/bin/sh\n[ -e /run/libraries ] && exec /usr/sbin/criu "$@"\n' |
+		lab sh n4 install /dev/stdin /usr/local/sbin/criu
+	wait_for 10 has_finding criu 'from n4 .*does not run'
+	lab sh n4 touch /run/libraries
+	wait_for 10 has_no_findings criu
+}
+
+try "a criu that does not run yet is asked again" criu_comes_before_its_libraries
 try "a program that runs on another node is protected, also if the kernel rejects the error number" refusal_falls_back
 try "open files survive the death of mosix-mfs on Linux 6.12.0 only with kernel_fixes" setting_vouches
 try "mosixctl check names SELinux, with a remedy" selinux_is_named
