@@ -97,8 +97,9 @@ sbindir = get_option('prefix') / get_option('sbindir')
 dep_ev = declare_dependency(dependencies: cc.find_library('ev'))
 dep_gnutls = dependency('gnutls', version: '>= 3.7').as_system()
 dep_protobuf = dependency('libprotobuf-c').as_system()
-# Where these two are missing or too old, meson fetches them (conf/subprojects).
-dep_fuse = dependency('fuse3', version: '>= 3.17').as_system()
+# Where these two are missing or unsuitable, meson fetches them (conf/subprojects). Later releases of libfuse may be
+# built without fuse_session_custom_io(), as Debian 14's is.
+dep_fuse = dependency('fuse3', version: ['>= 3.17', '< 3.18']).as_system()
 dependency('criu', version: '>= 4.1')
 dep_cmocka = dependency('cmocka', required: get_option('tests')).as_system()
 protoc_c = find_program('protoc-c')

@@ -33,7 +33,7 @@ BuildRequires:  pkgconfig(ncursesw)
 BuildRequires:  protobuf-c-compiler
 BuildRequires:  scdoc
 BuildRequires:  uthash-devel
-# On RHEL, meson fetches these two (conf/subprojects).
+# meson fetches these two where they are missing or unsuitable (conf/subprojects).
 %if 0%{?fedora}
 BuildRequires:  criu-devel
 BuildRequires:  fuse3-devel
