@@ -124,6 +124,11 @@ Jobs run in _mosixd.service_ instead, without these advantages:
 A node changes between the two places at the start of a job, when it has no other job. Drain it to
 bring that about.
 
+Only systemd 254 to 257 can start a unit whose jobs have controllers of their own. With other
+releases, _mosix-jobs.service_ comes back from a stop only when the node has no job, and each try can
+make a start or an arriving move fail. With those, a node also refuses users' jobs in _mosixd.service_
+if *[users]* sets a limit, because systemd could then not restart *mosixd*.
+
 # REQUIREMENTS
 
 *mosixd* must run as root with control groups v2 mounted at _/sys/fs/cgroup_; *mosix*(7) has the

@@ -186,8 +186,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 *kernel_fixes* = *yes* | *no*
 	With *yes*, this node assumes that its kernel has the three fixes of FUSE that Linux 7.1.4
 	has, whatever its version says: for resent requests (CVE-2026-64265), for cached symbolic
-	links, and for the expiry of absent names. Ubuntu and RHEL need this, because they keep the
-	third number of the version at 0. Open files then survive the death of *mosix-mfs*(8), from
+	links, and for the expiry of absent names. Ubuntu and RHEL keep the third number of the
+	version at 0; set this only if your vendor confirms all three fixes. Open files then survive the death of *mosix-mfs*(8), from
 	Linux 6.9 on, and jobs read files faster. If a fix is missing, the node can crash, or
 	programs can see wrong links and miss new files. A change takes full effect at the next
 	boot. Default: *no*.

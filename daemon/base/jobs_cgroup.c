@@ -11,16 +11,23 @@
 #include <unistd.h>
 
 #include "common/array.h"
+#include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/log.h"
 #include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/kernel_file.h"
+#include "common/system/proc.h"
 #include "daemon/base/cgroups.h"
 #include "policy/balance/weight.h"
 
 #define OVERRUN_SHARE                                                              \
 	128 /* the kernel throttles jobs hard that are further above their ceiling \
 	     */
+/* Other releases of systemd start a service in its own cgroup, which controllers below it forbid.
+ */
+#define SUBGROUP_FIRST 254
+#define SUBGROUP_LAST 257
 
 struct place {
 	char unit[CGROUP_PATH_MAX]; /* "": this node has no such place */
@@ -187,6 +194,30 @@ const char *jobs_cgroup_rest(const char *name)
 bool jobs_cgroup_counts_memory(void)
 {
 	return is_at_top();
+}
+
+/* systemd's private library has the version in its name. Returns 0 for another init. */
+static uint32_t read_systemd_version(void)
+{
+	_cleanup_free_ char *maps = NULL;
+
+	if (proc_read(1, "maps", &maps) < 0)
+		return 0;
+	return TEST_NUMBER("daemon/systemd",
+			   (uint32_t)number_after(maps, "/libsystemd-shared-", 10));
+}
+
+bool jobs_cgroup_may_enable(const char *controller)
+{
+	char enabled[128];
+	uint32_t version;
+
+	if (is_at_top() ||
+	    (kernel_file_read(jobs.own.unit, "cgroup.subtree_control", enabled, sizeof(enabled)) &&
+	     strstr(enabled, controller)))
+		return true;
+	version = read_systemd_version();
+	return !version || (version >= SUBGROUP_FIRST && version <= SUBGROUP_LAST);
 }
 
 /* ------------------------------------------------------------------ giving way */

@@ -37,6 +37,8 @@ const char *jobs_cgroup_path(void);
 const char *jobs_cgroup_rest(const char *name);
 /* True if each copy is to have its own memory cgroup. */
 bool jobs_cgroup_counts_memory(void);
+/* False if systemd could not restart mosixd once @controller is enabled for the jobs. */
+bool jobs_cgroup_may_enable(const char *controller);
 
 /* Sets the cpu.weight of all jobs together, if the group's place allows that. */
 void jobs_cgroup_set_weight(uint32_t weight);

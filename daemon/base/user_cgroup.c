@@ -105,6 +105,12 @@ static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
 	for (const struct cgroup_limit *l = limits; l < limits + LIMITS; l++) {
 		int r = 0;
 
+		if (is_limit_set(l) && !jobs_cgroup_may_enable(l->controller))
+			return err_set(
+				e, -ENOTSUP,
+				"Users' jobs cannot be limited as [users] says: this systemd could "
+				"then not restart mosixd. The administrator must let jobs run in "
+				"mosix-jobs.service: see CONTROL GROUPS in mosixd(8)");
 		if (is_limit_set(l))
 			r = set_limit(cgroup, l);
 		else /* the file is missing if the limit was never set */

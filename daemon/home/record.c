@@ -223,10 +223,12 @@ struct job *job_load_record(struct mosixd *d, Mosix__JobRecord *m)
 		j->cpu_features.registers = (enum cpu_registers)m->registers;
 	j->cpu_features.flags = steal_ptr(m->cpu_flags);
 	j->cpu_features.flag_count = m->n_cpu_flags;
-	j->former_cpu = (struct cpu){.xfeatures = m->former_xfeatures,
-				     .xsave_size = m->former_xsave_size,
-				     .flags = steal_ptr(m->former_cpu_flags),
-				     .flag_count = m->n_former_cpu_flags};
+	j->former_cpu.xfeatures = m->former_xfeatures;
+	j->former_cpu.xsave_size = m->former_xsave_size;
+	j->former_cpu.flags = steal_ptr(m->former_cpu_flags);
+	j->former_cpu.flag_count = m->n_former_cpu_flags;
+	if (j->former_cpu.flag_count)
+		j->checkpoints.due_usec = clock_usec(); /* the last one may be from that CPU */
 	m->n_cpu_flags = m->n_former_cpu_flags = 0;
 	PUBLISH(d, job_loaded, j, m);
 	return j;

@@ -729,7 +729,8 @@ static Mosix__GuestExited *describe_end(const struct guest *g)
 		m->text = (char *)"its input is shorter than before the checkpoint; give "
 				  "it the same input again";
 	else if (m->lost && memory_use_was_chosen_by_oomd(g->copy.cgroup))
-		m->text = (char *)"systemd-oomd killed it, because its node ran out of memory; give it "
+		m->text = (char *)"systemd-oomd killed it, because its node ran out of memory; "
+				  "give it "
 				  "a larger node, or declare its size with -q and -m";
 	else if (m->lost)
 		m->text = (char *)"the job's first process was killed, and all others with it";

@@ -60,5 +60,15 @@ try "a job survives the death of the unit's process" survives anchor_killed
 try "… and a restart of the unit" survives lab sh n2 systemctl restart mosix-jobs
 try "… and its end" survives unit_masked
 try "without the unit, jobs run in mosixd's" wait_for 20 starts_in $own
+limit_refused() {
+	needs_fail_points
+	on_exit "lab sh n2 sh -c 'rm -rf /run/mosix-fail /etc/mosix/mosixd.conf; systemctl restart mosixd'"
+	test_number daemon/systemd 252 n2
+	lab sh n2 sh -c 'printf "[users]\nprocesses = 100\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	(fails lab sh -u alice n1 mosix-run -n n2 true) >"$test_tmp/said" 2>&1
+	assert_match "$(<"$test_tmp/said")" 'could then not restart mosixd'
+	lab sh n2 sh -c 'rm -r /run/mosix-fail /etc/mosix/mosixd.conf; systemctl reload mosixd; mosixctl balance off'
+}
+try "there they get no limits that would keep systemd from restarting mosixd" limit_refused
 try "they stay there while one of them runs" survives unit_is_back
 try "the next job of an idle node runs in their own unit again" wait_for 20 starts_in $top

@@ -27,11 +27,15 @@ static const char *source_of_criu(const struct checked_node *n)
 
 static void judge_criu(const struct checked_node *n, struct findings *f)
 {
+	bool is_of_kernel;
+
 	if (!n->criu_problem || !*n->criu_problem)
 		return;
+	is_of_kernel = !strstr(n->criu_problem, "criu");
 	finding_add(f, "criu", false, format_text("jobs cannot move to or from %s", n->name),
-		    format_text("%s%s See \"Getting criu\" in doc/manual/setup.md.",
-				n->criu_problem, source_of_criu(n)));
+		    is_of_kernel ? format_text("%s See doc/manual/versions.md.", n->criu_problem)
+				 : format_text("%s%s See \"Getting criu\" in doc/manual/setup.md.",
+					       n->criu_problem, source_of_criu(n)));
 }
 
 /* These findings are hints, because the administrator's policy may allow all that MOSIX needs. */

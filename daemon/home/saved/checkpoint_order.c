@@ -355,6 +355,10 @@ static void series_succeeded(struct job *j, const char *warning)
 
 	c->saved_usec = clock_usec();
 	c->recoveries = c->failures = 0;
+	if (j->former_cpu.flag_count) {
+		cpu_done(&j->former_cpu);
+		(void)job_write_record(j);
+	}
 	free(steal_ptr(c->problem));
 	if (warning)
 		save_notice_tell(j, warning);
