@@ -129,9 +129,9 @@ real_time_ends() {
 	needs_real_time
 	needs_cpus
 	alice 'rm -f spins'
-	real_time "$fifo taskset -c $last" "exec mosix-run -h bash -c ': >spins; while ((SECONDS < 60)); do :; done'" &
+	real_time "$fifo taskset -c $last" "exec mosix-run -h -J spins bash -c ': >spins; while ((SECONDS < 60)); do :; done'" &
 	wait_for 20 alice 'test -e spins'
-	lab sh n1 pkill -TERM -x mosix-run
+	lab sh n1 kill -TERM "$(job_field spins pid)"
 	assert_status 143 wait $!
 }
 try "a real-time job that never waits still gets the signals of its mosix-run" real_time_ends

@@ -14,7 +14,7 @@ on_exit "lab down" # the steps change the mounts of n2 and n3
 survives() {
 	# shellcheck disable=SC2016
 	lab sh n2 sh -ec 'exec 3</run/mosix/mfs/1/srv/vendor; pid=$(pgrep -ox mosix-mfs); kill -KILL "$pid"
-		while [ -e "/proc/$pid" ]; do sleep 0.1; done; [ "$(cat <&3)" = there ]'
+		while [ -e "/proc/$pid" ]; do sleep 0.1; done; text=$(cat <&3); [ "$text" = there ]'
 }
 
 reachable() { wait_for 30 lab sh n2 cat /run/mosix/mfs/1/srv/vendor; }
