@@ -400,7 +400,7 @@ in_new_cgroup() { # NODE
 new_cgroups() { for n in n1 n2; do wait_for 30 in_new_cgroup $n; done; }
 
 for release in "${releases[@]}"; do
-	[[ $release =~ ${RELEASES:-.} ]] || continue
+	[[ $release =~ ^(${RELEASES:-.}) ]] || continue
 	old=${release%:*} old_commit=${release#*:}
 	old_dir=${MOSIX_LAB_CACHE:-/var/cache/mosix-lab}/releases/$old_commit
 	needed "version $old is built" old_version

@@ -77,7 +77,7 @@ static void step(void)
 {
 	struct tenant *tenants[JOBS_MAX];
 	struct shortage_view v = {.now_ms = node.now_ms, .total_mib = TOTAL, .tenants = tenants};
-	bool waited[JOBS_MAX];
+	bool waited[JOBS_MAX] = {false};
 
 	run_jobs();
 	v.free_mib = node.swap.ram_mib + SWAP;
@@ -244,7 +244,7 @@ static void test_any_crowd_finishes(void **state)
 					      10 + (int64_t)random_below(&r, 50));
 
 			m->t.need.uid = random_below(&r, 2);
-			m->t.need.priority = (int8_t)random_below(&r, 3);
+			m->t.need.priority = (int32_t)random_below(&r, 3);
 			in_a_row += m->work_ms / 1000 + 2;
 		}
 		pass(in_a_row);
