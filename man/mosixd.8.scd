@@ -126,8 +126,8 @@ bring that about.
 
 Only systemd 254 to 257 can start a unit whose jobs have controllers of their own. With other
 releases, _mosix-jobs.service_ comes back from a stop only when the node has no job, and each try can
-make a start or an arriving move fail. With those, a node also refuses users' jobs in _mosixd.service_
-if *[users]* sets a limit, because systemd could then not restart *mosixd*.
+make a start or an arriving move fail. If *[users]* sets a limit, such a node also refuses to run
+users' jobs in _mosixd.service_, because systemd could then not restart *mosixd*.
 
 # REQUIREMENTS
 
