@@ -251,10 +251,10 @@ static void remedy_for_criu_fits_the_distribution(void **state)
 		{"{\"id\": \"debian\", \"version\": \"12\"}", "source package"},
 		{"{\"id\": \"ubuntu\"}", "ppa:criu/ppa"},
 		{"{\"id\": \"rocky\"}", "dnf upgrade criu"},
-		{"{}", "Too old. See"},
+		{"{}", "is too old. See"},
 	};
 
-	nodes[1].criu_problem = "Too old.";
+	nodes[1].criu_problem = "criu 3.17 is too old.";
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		set_system(1, cases[i][0]);
 		assert_only_finding("criu", false, "to or from n2");

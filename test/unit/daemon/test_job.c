@@ -237,7 +237,8 @@ static void test_cpu(void **state)
 {
 	const char *a[] = {"aes", "avx", "sse2"}, *b[] = {"avx", "avx2"};
 	Mosix__NodeInfo info = MOSIX__NODE_INFO__INIT;
-	struct job j = {0};
+	Mosix__JobSpec spec = MOSIX__JOB_SPEC__INIT;
+	struct job j = {.spec = &spec};
 
 	info.xfeatures = 3;
 	info.xsave_size = 576;
