@@ -483,7 +483,7 @@ with the job, and are never free during the move.
 :  The destination adapts the job, which stands still while all its code is read. It refuses a
    32-bit program, code that saves the registers itself (XSAVE, as in Wine), and a signal stack
    below about 7 KiB. Between Intel and AMD, it may also refuse code that looks into signal
-   frames (.NET, sanitizers), and a thread in a signal handler. It may refuse a program
+   frames (.NET, sanitizers). It may refuse a thread in a signal handler, and a program
    that is just starting or binding a function. The job then runs on, and balancing gives up on such
    CPUs after three refusals. A job that has run on a node of release 0.7.0 or older moves only
    between equal registers.

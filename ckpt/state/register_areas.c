@@ -40,6 +40,7 @@
 #define AREA_KERNEL_BYTES 464u /* struct _fpx_sw_bytes */
 #define AREA_HEADER 512u       /* XSTATE_BV and XCOMP_BV */
 #define AREA_MIN 576u
+#define AREA_AVX_BYTES 256u /* the upper halves, from AREA_MIN on */
 #define AREA_MAX (64u << 10)
 #define COMPACTED (UINT64_C(1) << 63)
 
@@ -309,10 +310,25 @@ static const uint64_t *find_context(const struct stack *st, size_t index)
 	return NULL;
 }
 
-/* The kernel loads a smaller area than its own, but drops most of a larger one without a word. */
+/* True if the area at @address holds no more than SSE; AVX then has zeros. @used is XSTATE_BV. */
+static bool has_only_sse(const struct visit *v, uint64_t address, uint64_t used)
+{
+	static const uint8_t zeros[AREA_AVX_BYTES];
+	uint8_t avx[AREA_AVX_BYTES];
+
+	if (used & ~(XCR0_SSE | XCR0_AVX | XCR0_KEYS))
+		return false;
+	return !(used & XCR0_AVX) || (peek(v, address + AREA_MIN, avx, sizeof(avx)) &&
+				      memcmp(avx, zeros, sizeof(avx)) == 0);
+}
+
+/*
+ * The kernel silently loads only SSE from an area that is larger than its own. Some kernels from
+ * 6.15 on do that with a smaller one too, and the job may reach one before its handler returns.
+ */
 static int check_signal_frame(const struct visit *v, struct stack *st, size_t index)
 {
-	const uint64_t *area = st->words + index, *regs;
+	const uint64_t *area = st->words + index, *regs, address = st->start + index * WORD;
 	struct _fpx_sw_bytes sw;
 	uint32_t end_mark;
 
@@ -322,11 +338,13 @@ static int check_signal_frame(const struct visit *v, struct stack *st, size_t in
 	if (sw.magic1 != FP_XSTATE_MAGIC1)
 		return 0;
 	regs = find_context(st, index);
-	if (!regs || !peek(v, st->start + index * WORD + sw.xstate_size, &end_mark, 4) ||
+	if (!regs || !peek(v, address + sw.xstate_size, &end_mark, 4) ||
 	    end_mark != FP_XSTATE_MAGIC2)
 		return 0;
 	if (!cpu_has_layout(sw.xstate_bv, sw.xstate_size) || sw.xstate_size > cpu_xsave_size() ||
-	    area[AREA_HEADER / WORD] & ~cpu_xcr0())
+	    area[AREA_HEADER / WORD] & ~cpu_xcr0() ||
+	    (sw.xstate_size < cpu_xsave_size() &&
+	     !has_only_sse(v, address, area[AREA_HEADER / WORD])))
 		return refuse(v, "is in a signal handler", true);
 	if (!st->interrupted && regs[REG_RSP] - st->start >= st->count * WORD)
 		st->interrupted = regs[REG_RSP];
@@ -405,8 +423,7 @@ static int enlarge_frame(const struct visit *v, const struct site *s)
 	return size && size < needed ? poke(v, s->at.size_word, needed) : 0;
 }
 
-/* glibc's copy of the value follows its page size, and lies a little before the trampoline's word.
- */
+/* glibc's copy of the value follows its page size, a little before the trampoline's word. */
 static int raise_glibc_minimum(const struct visit *v, const struct site *s, uint64_t old)
 {
 	uint64_t words[LOADER_FACTS_REACH / WORD];

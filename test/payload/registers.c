@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * usage: registers [small-stack | own-xsave]
+ * usage: registers [small-stack | own-xsave | wide-frame]
  *
  * Keeps patterns in the AVX registers until the file "go" appears, and prints "right" if nothing
  * was damaged. One thread compares its pattern while signals interrupt it. Another waits inside a
- * handler, so that its pattern lies in a signal frame. At the end the main thread calls a library
- * function for the first time, for which ld.so saves the registers on the stack.
+ * handler, so that its pattern lies in a signal frame; only with "wide-frame" does that pattern
+ * need more than SSE. At the end the main thread calls a library function for the first time, for
+ * which ld.so saves the registers on the stack.
  *
  * The argument adds something that keeps the program from a CPU with more registers.
  */
@@ -23,6 +24,7 @@
 #define TICK_USEC 20000
 
 static const unsigned long pattern[4] = {0x1111, 0x2222, 0x3333, 0x4444};
+static unsigned long frame_pattern[4] = {0x5555, 0x6666};
 static atomic_int may_end, is_in_handler, signals, damages;
 
 static void note(const char *what, int is_damaged)
@@ -47,18 +49,18 @@ static void wait_in_handler(int sig)
 	on_tick(sig);
 }
 
-/* Sends @sig to this thread while the pattern is in a register. */
-static void keep_across_signal(int sig, const char *what)
+/* Sends @sig to this thread while @kept is in a register. */
+static void keep_across_signal(int sig, const unsigned long kept[4], const char *what)
 {
 	const long pid = getpid(), tid = syscall(SYS_gettid);
 	unsigned long after[4];
 	long call = SYS_tgkill;
 
-	__asm__ volatile("vmovdqu %2, %%ymm9; syscall; vmovdqu %%ymm9, %1"
+	__asm__ volatile("vzeroupper; vmovdqu (%2), %%ymm9; syscall; vmovdqu %%ymm9, %1"
 			 : "+a"(call), "=m"(after)
-			 : "m"(pattern), "D"(pid), "S"(tid), "d"(sig)
+			 : "r"(kept), "D"(pid), "S"(tid), "d"(sig)
 			 : "rcx", "r11", "xmm9", "memory");
-	note(what, memcmp(after, pattern, sizeof(after)) != 0);
+	note(what, memcmp(after, kept, sizeof(after)) != 0);
 }
 
 static void keep_while_asleep(void)
@@ -84,14 +86,14 @@ static void *tick(void *unused)
 	set_signal_stack(32768);
 	while (!may_end) {
 		keep_while_asleep();
-		keep_across_signal(SIGUSR1, "a register, by a signal");
+		keep_across_signal(SIGUSR1, pattern, "a register, by a signal");
 	}
 	return NULL;
 }
 
 static void *linger(void *unused)
 {
-	keep_across_signal(SIGUSR2, "a register in a signal frame");
+	keep_across_signal(SIGUSR2, frame_pattern, "a register in a signal frame");
 	return NULL;
 }
 
@@ -131,6 +133,8 @@ int main(int argc, char **argv)
 		set_signal_stack(4096);
 	if (argc > 1 && strcmp(argv[1], "own-xsave") == 0)
 		make_own_xsave();
+	if (argc > 1 && strcmp(argv[1], "wide-frame") == 0)
+		frame_pattern[3] = 0x8888;
 	sigaction(SIGUSR1, &(struct sigaction){.sa_handler = on_tick, .sa_flags = SA_ONSTACK},
 		  NULL);
 	sigaction(SIGUSR2, &(struct sigaction){.sa_handler = wait_in_handler}, NULL);

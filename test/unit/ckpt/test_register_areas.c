@@ -252,7 +252,7 @@ static void test_reader_of_frames(void **state)
 }
 
 /* How the handler falsifies its frame. */
-static enum { AS_IT_IS, OF_AVX, LARGER, OTHER_SETS, IN_TRAMPOLINE } falsified;
+static enum { AS_IT_IS, OF_SSE, UNUSED_AVX, OF_AVX, LARGER, OTHER_SETS, IN_TRAMPOLINE } falsified;
 
 static void falsify_frame(int sig, siginfo_t *info, void *context)
 {
@@ -261,9 +261,12 @@ static void falsify_frame(int sig, siginfo_t *info, void *context)
 	struct _fpx_sw_bytes *sw = (void *)(area + 464);
 	const uint32_t mark = FP_XSTATE_MAGIC2;
 
-	if (falsified == OF_AVX) {
+	if (falsified >= OF_SSE && falsified <= OF_AVX) {
 		sw->xstate_size = 832;
 		sw->xstate_bv = XCR0_SSE | XCR0_AVX;
+		area[512] = falsified == OF_SSE ? XCR0_SSE : XCR0_SSE | XCR0_AVX;
+		memset(area + 513, 0, 832 - 513);
+		area[831] = falsified != UNUSED_AVX;
 	}
 	if (falsified == LARGER)
 		sw->xstate_size = cpu_xsave_size() + 64;
@@ -289,13 +292,16 @@ static void enter_handler(void)
 
 static void test_signal_frames(void **state)
 {
-	static const char *const reasons[] = {
+	const char *const reasons[] = {
+		[OF_AVX] = cpu_xsave_size() > 832 ? "is in a signal handler" : NULL,
 		[LARGER] = "is in a signal handler",
 		[OTHER_SETS] = "is in a signal handler",
 		[IN_TRAMPOLINE] = "in the dynamic loader",
 	};
 
-	for (falsified = AS_IT_IS; falsified < ARRAY_SIZE(reasons); falsified++)
+	/* With AMX, the kernel's own frames are smaller than the CPU's area. */
+	for (falsified = cpu_xcr0() & XCR0_AMX ? OF_SSE : AS_IT_IS; falsified < ARRAY_SIZE(reasons);
+	     falsified++)
 		assert_verdict(start(enter_handler), reasons[falsified]);
 }
 
