@@ -117,7 +117,8 @@ static bool describe_unsuitable(const struct job *j, struct err *e)
 	return names.count;
 }
 
-static bool describe_one_way(const struct job *j, struct err *e)
+/* Names the nodes that would take the running job, but from which it could not come home. */
+static struct node_names find_one_way(const struct job *j)
 {
 	const struct node *at = nodes_find(j->d, j->copy.node);
 	struct node_names names = {0};
@@ -126,6 +127,13 @@ static bool describe_one_way(const struct job *j, struct err *e)
 		if (is_candidate(j, n) && compatibility_strands(j->spec, &j->cpu_features, n) &&
 		    compatibility_check(at, n, &j->cpu_features, NULL) == 0)
 			names_add(&names, n);
+	return names;
+}
+
+static bool describe_one_way(const struct job *j, struct err *e)
+{
+	const struct node_names names = find_one_way(j);
+
 	err_set(e, 0,
 		"Balancing does not take it to %s, because it could not come home from a CPU with "
 		"more features (mosixctl migrate does).",
@@ -148,6 +156,7 @@ static bool describe_pull(const struct job *j, struct err *e)
 /* Says which nodes the children of @root leave out because of their CPUs, if any. */
 static void describe_other_cpus(const struct job *root, struct err *e)
 {
+	const struct node_names one_way = find_one_way(root);
 	struct node_names avoided = {0}, unsuitable;
 	struct err first = {0};
 
@@ -162,6 +171,12 @@ static void describe_other_cpus(const struct job *root, struct err *e)
 		err_set(e, 0,
 			" Its programs can start on %s, but running workers cannot move there. %s",
 			unsuitable.text, first.text);
+	else if (one_way.count)
+		err_set(e, 0,
+			" Running workers avoid %s, because they could not come home from a CPU "
+			"with "
+			"more registers; name it with --on if they need not.",
+			one_way.text);
 }
 
 static void describe_root(const struct job *root, struct err *e)

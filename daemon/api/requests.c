@@ -146,6 +146,18 @@ static void do_freeze(struct job *j, const struct requester *who, bool on)
 	reply_result(j->d, who, r, &e);
 }
 
+/* Its last node may be dead. */
+static void explain_lost(struct job *j, const struct requester *who)
+{
+	Mosix__GuestCheckResult m = MOSIX__GUEST_CHECK_RESULT__INIT;
+	char *reason = (char *)"It has been lost, and waits for its recovery.";
+
+	m.job = j->id;
+	m.n_reasons = 1;
+	m.reasons = &reason;
+	explain_answer(j->d, j, who, &m);
+}
+
 static void do_explain(struct job *j, const struct requester *who)
 {
 	Mosix__GuestCheckRequest m = MOSIX__GUEST_CHECK_REQUEST__INIT;
@@ -216,7 +228,10 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		do_freeze(j, who, m->op == MOSIX__REQUEST_OP__OP_FREEZE);
 		break;
 	default:
-		do_explain(j, who);
+		if (job_awaits_recovery(j))
+			explain_lost(j, who);
+		else
+			do_explain(j, who);
 	}
 }
 

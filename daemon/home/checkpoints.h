@@ -40,8 +40,11 @@ struct job_checkpoints {
 	bool is_seen_running;    /* since its restore, mosixd's start and a former home's return */
 	uint32_t lost_on;        /* its node before the present recovery, or 0 */
 	bool goes_back;          /* only that node may have the numbers of its files */
+	bool has_told_of_wait;   /* of this recovery, for a node */
 	unsigned int recoveries; /* since the last checkpoint */
 	int64_t lease_usec;      /* when its copy will have stopped without a new lease */
+
+	Mosix__NodeInfo *awaited_cpu; /* by the recovery, for a child; or NULL */
 };
 
 /* ---------------------------------------------------------------- checkpoint_order.c */

@@ -191,9 +191,8 @@ struct job {
 	int64_t born_usec;       /* the same, by clock_usec() */
 	uint32_t start_node;     /* the node on which it started */
 	struct cpu cpu_features; /* union of the features of all nodes where it has run */
-	struct cpu former_cpu; /* with --recover: the same before a change of registers, until it is
-				  saved */
-	bool keeps_registers;  /* a CPU with others has refused its checkpoint or parked image */
+	struct cpu former_cpu;   /* with --recover: those of its checkpoint, if registers differ */
+	bool keeps_registers;    /* a CPU with others has refused its checkpoint or parked image */
 
 	struct process deputy; /* pid 0 = detached */
 	struct ev_io deputy_died;

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks moves between CPUs with different registers. n2 has the real CPU, and the other nodes pretend to have only
-# those of AVX. it/machines has real differences.
+# those of AVX; the real one may add just the register of protection keys.
+# it/machines has real differences.
 # everyday: a job moves or is restored to a CPU with more registers, or is refused and runs on; no release mixes them up
 # campaign: parking, recovery and splits reach such a CPU; balancing avoids it
 . "${0%/*}/lib.sh"
@@ -39,13 +40,17 @@ ends_well() { # NODE-NUMBER
 	assert_eq "$(alice tail -n 1 out)" right
 }
 
-prepared() {
+smaller() { # NODE...
 	local n
+	test_number node/fewer-registers $((0x7ffffff8)) "$@"
+	test_number node/xsave-size 832 "$@"
+	for n; do restart "$n"; done
+}
+prepared() {
 	job_dir cpus
 	alice gcc -O2 -D_GNU_SOURCE -pthread -o registers -x c - <"$test_dir/../payload/registers.c"
-	test_number node/fewer-registers $((0x7ffffff8)) n1 n3 n4
-	test_number node/xsave-size 832 n1 n3 n4
-	for n in n1 n3 n4 n2; do restart $n; done
+	smaller n1 n3 n4
+	restart n2
 }
 try_or_end "the nodes differ" prepared
 
@@ -66,7 +71,7 @@ moves_up() {
 	assert_match "$(alice mosixctl explain "$job")" 'Balancing does not take it to n2, because it could not come home'
 	restart n1 # the journal must know that the job can be adapted
 	assert_match "$(wait_for 20 alice sh -c "mosixctl migrate --trace $job n2 >trace" && alice cat trace)" 'adapted to this CPU'
-	refused 'n3 lacks' alice mosixctl migrate "$job" n3
+	refused 'n3 \(lacks\|does not save\)' alice mosixctl migrate "$job" n3
 	ends_well 2
 }
 try "a job moves to the CPU with more registers, but not back" moves_up
@@ -149,10 +154,69 @@ worker_splits() {
 	EOF
 	)" away
 	job=$(alice mosix-run -d -o /dev/null --spread sleep 1000)
-	wait_for 20 alice sh -c "mosixctl explain $job | grep 'Its processes avoid n2, because its CPU'"
+	wait_for 20 alice sh -c "mosixctl explain $job | grep 'avoid n2, because .*CPU'"
 	alice mosixctl kill "$job"
 }
 ! campaign || try "a worker is split off to it if its user names it, and explain says why others stay" worker_splits
+
+# family_saved FILE MOSIX-RUN-OPTION...: starts a job with a child, and sets $job
+family_saved() {
+	alice rm -f go out2
+	job=$(alice mosix-run -d -o out2 --spread --send perl "${@:2}" --recover --checkpoint-every 3600 --checkpoint-file "$1" \
+		sh -c 'perl -e "\$| = 1; print qq(waits\n); sleep 1 until -e q(go)"; echo right')
+	wait_for 20 alice grep waits out2
+	wait_for 20 alice mosixctl checkpoint "$job" "$1"
+}
+family_ends_well() {
+	alice touch go
+	alice timeout 100 mosixctl wait "$job"
+	assert_eq "$(alice tail -n 1 out2)" right
+}
+waits_for_node() { wait_for 100 alice sh -c "mosixctl explain $1 | grep 'waits for a suitable node.*kill -KILL $1'"; }
+
+kind_is_lost() {
+	local single
+	started plain -n n2 --recover --checkpoint-every 3600
+	single=$job
+	wait_for 20 alice mosixctl checkpoint "$single" "mosix-$single.ckpt"
+	family_saved waiting --on n2
+	lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >>/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	lab kill n2
+	waits_for_node "$single"
+	waits_for_node "$job"
+	lab sh n1 sh -c 'sed -i /^grace/d /etc/mosix/mosixd.conf; systemctl reload mosixd'
+	lab start n2
+	wait_for 100 alice sh -c "mosixctl ps --tree | grep 'n2 .*running.*perl'"
+	family_ends_well
+	assert_eq "$(lab sh n1 journalctl -u mosixd | grep -c "Job $job is restored on")" 2 "restores of the root"
+	job=$single
+	ends_well 2
+}
+! campaign || try "a job and a family wait for a node of their kind, and say so" kind_is_lost
+
+child_is_damaged() {
+	family_saved damaged --on n2
+	alice sh -c 'dd if=/dev/zero of="$(echo damaged.child-*)" bs=1k seek=1 count=100 conv=notrunc'
+	lose_guests n2
+	assert_status 125 alice timeout 100 mosixctl wait "$job"
+	assert_match "$(alice mosixctl explain "$job" 2>&1 || true)" 'damaged|cut off'
+}
+! campaign || try "a family whose child cannot be restored does not wait" child_is_damaged
+
+# Placement would choose home or n3.
+child_finds_its_kind() {
+	lab sh n4 rm -r /run/mosix-fail
+	restart n4
+	family_saved family --on n4
+	alice mosixctl kill -KILL "$job"
+	fails alice mosixctl wait "$job"
+	lab sh n4 mosixctl block
+	job=$(alice mosix-run -d --spread --on n1,n2,n3,n4 --restore family)
+	family_ends_well
+	lab sh n4 mosixctl unblock
+	smaller n4
+}
+! campaign || try "a child is restored on another node of its kind" child_finds_its_kind
 
 refusals_of() { lab sh n1 journalctl -u mosixd | grep -c "Job $1 did not move to n2: it could not come home"; }
 has_three_refusals() { [ "$(refusals_of "$job")" = 3 ]; }

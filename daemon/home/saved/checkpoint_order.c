@@ -339,6 +339,7 @@ void checkpoints_done(struct job *j)
 		fail_request(j, j->checkpoints.requests, ESRCH, why);
 	free(steal_ptr(j->checkpoints.problem));
 	free(steal_ptr(j->checkpoints.notices.of_restore));
+	msg_free(steal_ptr(j->checkpoints.awaited_cpu));
 }
 
 /* ------------------------------------------------------------------ series */

@@ -17,6 +17,7 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
 #include "daemon/cluster/compatibility.h"
@@ -32,6 +33,7 @@
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "daemon/home/saved/family_restore.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/save_notice.h"
 #include "daemon/home/start/placement.h"
@@ -202,6 +204,30 @@ static bool return_to_saved_cpu(struct job *j)
 	return true;
 }
 
+/* A user who takes the job for lost might restore it by hand. */
+static void tell_of_wait(struct job *j, const char *why)
+{
+	struct err e;
+
+	if (j->checkpoints.has_told_of_wait)
+		return;
+	j->checkpoints.has_told_of_wait = true;
+	err_set(&e, 0,
+		"its recovery waits for a suitable node. Before you restore it by hand, end it "
+		"with \"mosixctl kill -KILL %s\", or it may run twice. %s",
+		jobid_str(j->id).s, why);
+	deputy_send_notice(j, e.text);
+}
+
+void recovery_await_node_for_child(struct job *root, Mosix__NodeInfo **cpu)
+{
+	if (!job_awaits_recovery(root) || family_restore_has_node(root, *cpu))
+		return;
+	root->checkpoints.recoveries -= root->checkpoints.recoveries > 0;
+	msg_free(root->checkpoints.awaited_cpu);
+	root->checkpoints.awaited_cpu = steal_ptr(*cpu);
+}
+
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 {
 	const bool is_cpu_refused = m->error && m->text && strstr(m->text, CPU_OWN_KIND);
@@ -235,6 +261,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->end.reason[0] = '\0';
 		j->checkpoints.lost_on = 0;
 		j->checkpoints.goes_back = j->keeps_registers = false;
+		j->checkpoints.has_told_of_wait = false;
 		(void)job_note_changed_registers(j);
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
 		(void)job_write_record(j);
@@ -326,10 +353,20 @@ static const struct node *choose_node(struct job *j)
 
 void recovery_choose_node(struct job *j)
 {
-	const struct node *n = choose_node(j);
+	const Mosix__NodeInfo *awaited = j->checkpoints.awaited_cpu;
+	const struct node *n;
 
-	if (!n)
+	/* Each try would restore the root, and set aside the files that it has changed. */
+	if (awaited && !family_restore_has_node(j, awaited)) {
+		tell_of_wait(j, "No node that takes guests has the CPU that a child needs");
 		return;
+	}
+	msg_free(steal_ptr(j->checkpoints.awaited_cpu));
+	n = choose_node(j);
+	if (!n) {
+		tell_of_wait(j, "No node that it may use has the CPU and criu that it needs");
+		return;
+	}
 	FAIL_POINT("daemon/recovery/restore");
 	JOB_STEP(j, PLACED, .node = n->number);
 }

@@ -17,6 +17,11 @@ void recovery_give_up(struct job *j);
 
 /* Handles the loss of a child. Returns true if that has killed its root, for a recovery. */
 bool recovery_takes_family_back(const struct job *child, const char *why);
+/*
+ * Call it when @root's restore has ended because a child needs another CPU than home's. If no node
+ * has that @cpu, a recovery takes it over, and waits for one.
+ */
+void recovery_await_node_for_child(struct job *root, Mosix__NodeInfo **cpu);
 /* Tells the user if the recovery waits for that write of the job's record. */
 void recovery_note_failed_write(struct job *j, int r);
 /* Call it if the job's node has lost its link. A recovery that waits for the disk chooses anew. */

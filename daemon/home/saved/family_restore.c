@@ -13,6 +13,8 @@
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
+#include "daemon/cluster/gossip/gossip_io.h"
+#include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/family.h"
@@ -20,6 +22,7 @@
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
+#include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
@@ -34,7 +37,9 @@ static struct restore {
 	size_t loaded;              /* children, from the first */
 	uint64_t loading;           /* the job of the next one; 0 until it has one */
 	const Mosix__NodeInfo *cpu; /* that it needs */
-	bool tries_home;            /* another node has failed to restore it */
+	struct err failure;         /* why another node than home has not restored it */
+	uint32_t searched;          /* the nodes up to this number have been tried for it */
+	bool lacks_node;            /* no further one suits its CPU */
 	bool is_released;           /* the children have been told to run */
 	struct err problem;         /* fails the restore */
 	struct ev_timer tick;
@@ -97,32 +102,69 @@ static int make_spec(const struct restore *r, const Mosix__SavedChild *c, Mosix_
 	return 0;
 }
 
+static bool is_open_for(const struct node *n, const Mosix__JobSpec *s, const Mosix__NodeInfo *cpu)
+{
+	const uint32_t closed = NODE_DRAINING | (n && n->self ? 0 : NODE_NO_GUESTS);
+	struct node_facts facts;
+
+	return node_is_reachable(n) && !(gossip_io_facts(n, &facts) && facts.flags & closed) &&
+	       checkpoint_check_node(n, NULL) == 0 && node_info(n)->saves_families &&
+	       job_spec_tolerates(s, n->number) &&
+	       compatibility_check_saved(cpu, n, NULL, NULL) == 0;
+}
+
+bool family_restore_has_node(const struct job *root, const Mosix__NodeInfo *cpu)
+{
+	for (struct node *n = nodes_first(root->d); n; n = n->hh.next) {
+		if (is_open_for(n, root->spec, cpu))
+			return true;
+		/* A large cluster has few links, and only a link tells of a node's CPU. */
+		if (!node_info(n) && link_can_be_made(n))
+			link_make(n);
+	}
+	return false;
+}
+
 static bool can_take(const struct restore *r, const Mosix__JobSpec *s, const struct node *n)
 {
 	const struct cpu saved = cpu_of_node(r->cpu);
 
-	return node_is_reachable(n) && !compatibility_strands(s, &saved, n) &&
-	       checkpoint_check_node(n, NULL) == 0 && node_info(n)->saves_families &&
-	       job_spec_tolerates(s, n->number) && job_spec_check_node(s, n, NULL) == 0 &&
-	       compatibility_check_saved(r->cpu, n, NULL, NULL) == 0;
+	return is_open_for(n, s, r->cpu) && !compatibility_strands(s, &saved, n) &&
+	       job_spec_check_node(s, n, NULL) == 0;
+}
+
+/* Placement knows nothing of the checkpoint's CPU, so this goes through all nodes in turn. */
+static struct node *take_next_node(struct restore *r, const Mosix__JobSpec *s)
+{
+	struct node *next = NULL;
+
+	for (struct node *n = nodes_first(r->root->d); n; n = n->hh.next)
+		if (n->number > r->searched && (!next || n->number < next->number) &&
+		    can_take(r, s, n))
+			next = n;
+	if (next)
+		r->searched = next->number;
+	return next;
 }
 
 /* Prefers the node that the child had, because the frozen ones before it show no load. */
-static struct node *choose_node(const struct restore *r, const Mosix__SavedChild *c,
-				Mosix__JobSpec *s)
+static struct node *choose_node(struct restore *r, const Mosix__SavedChild *c, Mosix__JobSpec *s)
 {
 	struct mosixd *d = r->root->d;
 	struct node *home = nodes_find(d, d->config.self), *n = nodes_find(d, c->node);
 	Mosix__JobStart m = MOSIX__JOB_START__INIT;
 	struct balance_decision decision;
 
-	if (c->pulled || r->tries_home)
-		return home;
-	if (can_take(r, s, n))
-		return n;
 	m.spec = s;
 	m.best = true;
-	return job_choose_node(d, &m, &n, &decision, NULL) == 0 && can_take(r, s, n) ? n : home;
+	if (!c->pulled && !r->failure.text[0] &&
+	    (can_take(r, s, n) ||
+	     (job_choose_node(d, &m, &n, &decision, NULL) == 0 && can_take(r, s, n))))
+		return n;
+	if (c->pulled || compatibility_check_saved(r->cpu, home, NULL, NULL) == 0)
+		return home;
+	n = take_next_node(r, s);
+	return n ? n : home;
 }
 
 /* The root's guest has translated the PIDs of its own deputies. */
@@ -167,8 +209,12 @@ static int start_child(struct restore *r, const Mosix__SavedChild *c, struct err
 	if (make_spec(r, c, &s, e) < 0)
 		return -EAGAIN;
 	n = choose_node(r, c, s);
-	if (compatibility_check_saved(r->cpu, n, NULL, e) < 0)
+	if (compatibility_check_saved(r->cpu, n, NULL, e) < 0) {
+		r->lacks_node = true;
+		if (r->failure.text[0])
+			*e = r->failure;
 		return -ENOTSUP;
+	}
 	j = job_add(n->d, s->job);
 	if (!j)
 		return err_set(e, -ENOMEM, "out of memory");
@@ -227,9 +273,15 @@ static void release(struct restore *r)
 
 static void fail_root(struct job *root, struct err why)
 {
+	const struct restore *r = find_restore(root->id);
+	_cleanup_(msg_freep) Mosix__NodeInfo *cpu =
+		r && r->lacks_node ? msg_copy(&r->cpu->base) : NULL;
+
 	family_restore_forget(root);
 	job_send_kill(root);
 	job_end(root, NULL, why.text);
+	if (cpu)
+		recovery_await_node_for_child(root, &cpu);
 }
 
 static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -274,8 +326,8 @@ void family_restore_on_loaded(struct mosixd *d, uint32_t from, Mosix__Checkpoint
 		begin(j, m);
 	} else if (r && r->loading == j->id) {
 		r->family->children[r->loaded++]->head->spec->job = j->id;
-		r->loading = 0;
-		r->tries_home = false;
+		r->loading = r->searched = 0;
+		r->failure.text[0] = '\0';
 	}
 }
 
@@ -287,7 +339,7 @@ void family_restore_on_job_ended(struct job *j)
 		return;
 	if (j->id == r->loading && j->end.never_ran && j->copy.node != j->d->config.self) {
 		r->loading = 0;
-		r->tries_home = true;
+		err_set(&r->failure, 0, "%s: %s", node_title(j->d, j->copy.node), j->end.reason);
 	} else {
 		note_problem(r, j->end.reason);
 	}

@@ -14,5 +14,7 @@ void family_restore_on_loaded(struct mosixd *d, uint32_t from, Mosix__Checkpoint
 void family_restore_on_job_ended(struct job *j);
 void family_restore_on_link_down(const struct node *n);
 void family_restore_forget(const struct job *root);
+/* True if a child of @root that needs this @cpu could be restored now. If not, it makes links. */
+bool family_restore_has_node(const struct job *root, const Mosix__NodeInfo *cpu);
 
 #endif

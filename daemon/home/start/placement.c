@@ -179,8 +179,7 @@ int job_note_cpu(struct job *j, const Mosix__NodeInfo *info)
 	if (j->spec->recover && j->cpu_features.flag_count &&
 	    !cpu_has_same_registers(&j->cpu_features, &node)) {
 		j->checkpoints.due_usec = clock_usec();
-		cpu_done(&j->former_cpu);
-		if (cpu_add_node(&j->former_cpu, &j->cpu_features) < 0)
+		if (!j->former_cpu.flag_count && cpu_add_node(&j->former_cpu, &j->cpu_features) < 0)
 			return -ENOMEM;
 	}
 	return cpu_add_node(&j->cpu_features, &node);
