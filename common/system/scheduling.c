@@ -55,6 +55,12 @@ int scheduling_set_policy(pid_t tid, uint32_t policy, uint32_t priority)
 	return sched_setscheduler(tid, (int)policy, &param) < 0 ? -errno : 0;
 }
 
+void scheduling_leave_real_time(pid_t tid)
+{
+	if (scheduling_is_real_time((uint32_t)sched_getscheduler(tid)))
+		(void)scheduling_set_policy(tid, SCHED_OTHER, 0);
+}
+
 int scheduling_set_ioprio(pid_t tid, uint32_t ioprio)
 {
 	return syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, tid, ioprio) < 0 ? -errno : 0;

@@ -27,6 +27,8 @@ bool scheduling_has_real_time(pid_t tid);
 /* These return 0 or a negative errno. */
 int scheduling_set_policy(pid_t tid, uint32_t policy, uint32_t priority);
 int scheduling_set_ioprio(pid_t tid, uint32_t ioprio);
+/* Gives a thread that has a real-time policy the normal one. */
+void scheduling_leave_real_time(pid_t tid);
 
 /* The attributes that a job does not get. */
 enum scheduling_loss {

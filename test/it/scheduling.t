@@ -131,6 +131,7 @@ real_time_ends() {
 	alice 'rm -f spins'
 	real_time "$fifo taskset -c $last" "exec mosix-run -h -J spins bash -c ': >spins; while ((SECONDS < 60)); do :; done'" &
 	wait_for 20 alice 'test -e spins'
+	assert_eq "$(lab sh n1 ps -o cls= -C mosix-signals | xargs)" TS "the class of the witness of group signals"
 	lab sh n1 kill -TERM "$(job_field spins pid)"
 	assert_status 143 wait $!
 }

@@ -3,7 +3,6 @@
 #include "cli/run/deputy/home.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -78,9 +77,8 @@ static void on_started(struct home *h, Mosix__JobStartResult *m)
 		voice_say(p->voice, "%s", m->warning);
 	connection_set_job(p->connection, m->job);
 	/* Beside a job of the same real-time priority, the deputy would pass no signal on. */
-	if (!m->error && !p->opts->detach &&
-	    scheduling_is_real_time((uint32_t)sched_getscheduler(0)))
-		(void)scheduling_set_policy(0, SCHED_OTHER, 0);
+	if (!m->error && !p->opts->detach)
+		scheduling_leave_real_time(0);
 	news->answer = START_DECIDED;
 	news->start_status = m->error;
 	news->start_signal = m->signal;

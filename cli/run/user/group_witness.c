@@ -16,6 +16,7 @@
 #include "common/number.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
+#include "common/system/scheduling.h"
 
 #define NAME "mosix-signals"
 
@@ -46,6 +47,9 @@ void group_witness_start(struct group_witness *w)
 	}
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	w->pid = pid > 0 ? pid : 0;
+	/* Beside a job of the same real-time priority, it could not even die. */
+	if (w->pid)
+		scheduling_leave_real_time(w->pid);
 }
 
 void group_witness_kill(const struct group_witness *w)
