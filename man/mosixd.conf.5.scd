@@ -99,7 +99,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *memory* = _MIB_
 	Beyond this much memory, the kernel's OOM killer ends processes. Jobs under this limit get
-	no swap, beyond what they had when it was set. Default: 0 (no limit).
+	no swap. If a user's jobs are in the swap when you set it, or run since before an upgrade
+	to 0.8.0, that begins when the user next has no job on the node. Default: 0 (no limit).
 
 *processes* = _N_
 	The maximum number of processes and threads. Each job's *mosix-init* and *mosix-parent*
@@ -141,8 +142,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 *any_cpu* = *yes* | *no*
 	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
 	*--on all*. Use it if all programs are built for the least CPU of the cluster. Unlike with
-	that option, balancing may then also move them to a CPU with more registers, from which they cannot come home. See "What
-	the destination needs" and "Where a job starts" in *mosix*(7). Default: *no*.
+	that option, balancing may then also move them to a CPU with more registers, from which they
+	cannot come home. See "What the destination needs" and "Where a job starts" in *mosix*(7).
+	Default: *no*.
 
 # [MOVES]
 
@@ -187,10 +189,10 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	With *yes*, this node assumes that its kernel has the three fixes of FUSE that Linux 7.1.4
 	has, whatever its version says: for resent requests (CVE-2026-64265), for cached symbolic
 	links, and for the expiry of absent names. Ubuntu and RHEL keep the third number of the
-	version at 0; set this only if your vendor confirms all three fixes. Open files then survive the death of *mosix-mfs*(8), from
-	Linux 6.9 on, and jobs read files faster. If a fix is missing, the node can crash, or
-	programs can see wrong links and miss new files. A change takes full effect at the next
-	boot. Default: *no*.
+	version at 0; set this only if your vendor confirms all three fixes. Open files then survive
+	the death of *mosix-mfs*(8), from Linux 6.9 on, and jobs read files faster. If a fix is
+	missing, the node can crash, or programs can see wrong links and miss new files. A change
+	takes full effect at the next boot. Default: *no*.
 
 *own_nfs* = *yes* | *no*
 	With *yes*, a job of this node that starts on another node uses that node's own mount of

@@ -83,22 +83,28 @@ static int set_limit(const char *cgroup, const struct cgroup_limit *l)
 }
 
 /*
- * Linux limits swap apart from memory, so a limit on their sum allows none. Jobs that are in the
- * swap already keep what they have, or the kernel would kill them. A kernel may lack these files.
+ * Linux limits swap apart from memory, so a limit on their sum allows none. The kernel would kill
+ * jobs that are in the swap already, so these keep it. A kernel may lack these files.
  */
-static void limit_swap(const struct mosixd *d, const char *cgroup)
+static void limit_swap(const char *cgroup, const struct cgroup_limit *memory)
 {
-	char text[32] = "max";
+	char text[32];
 
-	if (!d->config.conf.user_memory ||
-	    kernel_file_read(cgroup, "memory.swap.current", text, sizeof(text)))
-		(void)cgroup_write(cgroup, "memory.swap.max", text);
+	if (!is_limit_set(memory))
+		(void)cgroup_write(cgroup, "memory.swap.max", "max");
+	else if (kernel_file_read(cgroup, "memory.swap.current", text, sizeof(text)) &&
+		 strcmp(text, "0\n") == 0)
+		(void)cgroup_write(cgroup, "memory.swap.max", "0");
 }
 
 /* Sets as many limits as it can, and fails if one is missing. */
 static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
 {
 	struct cgroup_limit limits[LIMITS];
+	char before[32];
+	const bool had_memory_limit =
+		kernel_file_read(cgroup, "memory.max", before, sizeof(before)) &&
+		strcmp(before, "max\n") != 0;
 	int result = 0;
 
 	configured_limits(d, limits);
@@ -122,7 +128,9 @@ static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
 					 "%s controller to mosixd, or remove the limit",
 					 l->file, strerror(-r), l->controller);
 	}
-	limit_swap(d, cgroup);
+	/* Jobs that an older release has started under a limit may count on swap. */
+	if (!had_memory_limit || !is_limit_set(&limits[0]))
+		limit_swap(cgroup, &limits[0]);
 	return result;
 }
 

@@ -147,6 +147,7 @@ in_turns() {
 	read=$((($(counter pswpin) - read) / 256))
 	echo "# $read MiB were read from the swap, with $ram MiB of memory"
 	assert_between "$read" 0 $((2 * ram)) "MiB read from the swap"
+	wait_for 60 on 1 grep -qx max $jobs_group/memory.high
 }
 
 user_limit_covers_swap() {
@@ -154,6 +155,20 @@ user_limit_covers_swap() {
 	as_alice 1 'mosix-run -h sweeps 50 1; exit'
 	assert_status 137 as_alice 1 'mosix-run -h sweeps 150 1; exit'
 	assert_match "$(as_alice 1 'mosix-run -h sh -c "sweeps 150 1 | cat"; exit' 2>&1)" 'the kernel has killed a process'
+	configure 1
+}
+
+# A release before 0.8.0 has left the limit on swap open.
+older_job_keeps_swap() {
+	local id
+	configure 1 '[users]\nmemory = 100'
+	id=$(as_alice 1 "rm -f bell; mkfifo bell; mosix-run -d -h -o out sh -c 'read -r _ <bell; sweeps 130 0'")
+	on 1 sh -ec 'cd $0/user-*; echo max >memory.swap.max; systemctl restart mosixd' $jobs_group
+	configure 1 '[users]\nmemory = 110'
+	as_alice 1 'echo >bell'
+	wait_for 100 says full out
+	as_alice 1 'touch go'
+	on 1 mosixctl wait "$id"
 	configure 1
 }
 
