@@ -69,6 +69,14 @@ bool copy_is_being_dumped(const struct copy *c)
 	       c->state == MOSIX__GUEST_STATE__GUEST_DUMPED;
 }
 
+bool copy_is_freeze_requested(const struct copy *c)
+{
+	char group[CGROUP_PATH_MAX + 64];
+
+	copy_cgroup(c, group, sizeof(group));
+	return cgroup_is_freeze_requested(group);
+}
+
 void copy_set_awaits_memory(struct copy *c, bool awaits)
 {
 	char group[CGROUP_PATH_MAX + 64];

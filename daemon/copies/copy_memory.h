@@ -24,6 +24,8 @@ uint64_t copy_read_swapped_bytes(const struct copy *c);
 
 /* True while the guest process needs the freezer, to move or save the job. */
 bool copy_is_being_dumped(const struct copy *c);
+/* True if its cgroup is frozen, or about to be. */
+bool copy_is_freeze_requested(const struct copy *c);
 /*
  * Freezes @c for lack of memory, or ends that; other reasons to be frozen stay in force. Do not end
  * it while the copy is being dumped.

@@ -165,6 +165,9 @@ static void measure(struct watched *w, int64_t elapsed_ms, bool has_swap)
 	t->is_busy = usec > w->cpu_usec + (uint64_t)elapsed_ms * 1000 / BUSY_SHARE;
 	if (usec != w->cpu_usec || has_swap)
 		t->is_busy |= measure_memory(w);
+	/* On a node that thrashes, a job may work in the kernel for long before it stops. */
+	if (t->is_busy && t->awaits_turn && copy_is_freeze_requested(c))
+		t->is_busy = false;
 	w->cpu_usec = usec;
 	if (t->state == TENANT_UNBOUNDED)
 		w->peak_mib = MAX(w->peak_mib, t->size_mib);
@@ -441,8 +444,9 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int revents)
 	note_frozen(d);
 	if (d->memory_guard->has_frozen)
 		pause_ms = MIN(pause_ms, FROZEN_MS);
-	if (pause_ms < TICK_MS)
-		timer_restart(loop, w, pause_ms / 1000.0, 0.0);
+	/* Nothing else wakes the guard to remove the ceiling when the last job has gone. */
+	if (pause_ms < TICK_MS || d->memory_guard->is_resident)
+		timer_restart(loop, w, MIN(pause_ms, TICK_MS) / 1000.0, 0.0);
 }
 
 void memory_guard_wake(struct mosixd *d)

@@ -48,8 +48,13 @@ struct tenant {
 	/* These start zeroed, and belong to swapping.h. */
 	bool awaits_turn; /* it is to be frozen, whatever its state, so that others fit */
 	bool is_seen;
-	int64_t turn_ms;       /* when it last got a turn */
+	int64_t turn_ms;       /* when it was last the first of those that run */
 	int64_t keeps_turn_ms; /* until when it goes before more urgent jobs */
+	struct {
+		int64_t since_ms;  /* the present span has begun */
+		uint32_t from_mib; /* the size then */
+		uint32_t last_mib; /* in the span before */
+	} growth;
 
 	enum tenant_action action;
 	uint32_t resume_mib; /* with TENANT_PARK: what must be free where it resumes */

@@ -11,6 +11,8 @@ enum {
 	STALLED_LEAST = 100, /* see struct swap_view */
 	ACTIVE_MS = 5000,    /* after its last work, for which a job keeps its memory */
 	SETTLE_MS = 5000,    /* until a freeze has certainly stopped a job */
+	GROWTH_MS = 5000,    /* the span over which a job's growth is measured */
+	GROWTH_SPANS = 12,   /* for which the node keeps room for that growth */
 	TURN_LEAST_MS = 600000,
 	TURN_MS_PER_MIB = 200, /* a disk with 200 MB/s spends a twentieth of this on the change */
 	CEILING_PERCENT = 40,  /* of the swap: jobs then have the larger part when it is full */
@@ -50,6 +52,31 @@ static uint64_t room_mib(const struct shortage_view *v, const struct swap_view *
 	for (size_t i = 0; i < v->count; i++)
 		room += resident_mib(v->tenants[i]);
 	return room;
+}
+
+static uint32_t growth_mib(const struct tenant *t)
+{
+	return t->size_mib - MIN(t->size_mib, t->growth.from_mib);
+}
+
+/* The time that a job waits does not count, so it is expected to go on as it has stopped. */
+static void note_growth(struct tenant *t, int64_t now_ms)
+{
+	if (t->awaits_turn) {
+		t->growth.last_mib = MAX(t->growth.last_mib, growth_mib(t));
+	} else if (t->growth.since_ms) {
+		if (now_ms < t->growth.since_ms + GROWTH_MS)
+			return;
+		t->growth.last_mib = growth_mib(t);
+	}
+	t->growth.since_ms = now_ms;
+	t->growth.from_mib = t->size_mib;
+}
+
+/* Jobs that grew side by side would each reach their full size in the swap. */
+static uint64_t expected_mib(const struct tenant *t)
+{
+	return t->size_mib + (uint64_t)GROWTH_SPANS * MAX(t->growth.last_mib, growth_mib(t));
 }
 
 /* ------------------------------------------------------------------ the line */
@@ -97,10 +124,16 @@ static struct tenant *take_next(const struct shortage_view *v, bool waits)
 	return next;
 }
 
-static void give_turn(struct tenant *t, int64_t now_ms)
+static void release(struct tenant *t, int64_t now_ms)
 {
 	t->awaits_turn = false;
-	t->busy_ms = t->turn_ms = now_ms;
+	t->busy_ms = now_ms;
+}
+
+static void give_turn(struct tenant *t, int64_t now_ms)
+{
+	release(t, now_ms);
+	t->turn_ms = now_ms;
 }
 
 /* The running jobs may never end, or be waiting for the job that has waited longest. */
@@ -144,34 +177,60 @@ static bool release_thawed(const struct shortage_view *v)
 	return any;
 }
 
+/* The jobs that run after this decision. */
+struct runners {
+	const struct tenant *first;
+	uint64_t expected_mib;
+	uint32_t largest_mib;
+};
+
+static void add_runner(struct runners *r, const struct tenant *t, bool is_first)
+{
+	r->first = is_first ? t : r->first;
+	r->expected_mib += expected_mib(t);
+	r->largest_mib = MAX(r->largest_mib, t->size_mib);
+}
+
+/* A job that has stopped while it grew may be like the largest one that runs. */
+static bool fits_beside(const struct runners *r, const struct tenant *t, uint64_t room)
+{
+	const uint64_t needed = MIN(expected_mib(t), MAX(t->size_mib, r->largest_mib));
+
+	return t->size_mib < SHORTAGE_SMALL_MIB || r->expected_mib + needed <= room;
+}
+
 void swapping_decide(struct swapping *s, const struct shortage_view *v, const struct swap_view *w)
 {
 	const uint64_t room = room_mib(v, w), floor = shortage_floor_mib(v->total_mib);
-	const struct tenant *first = NULL;
-	uint64_t taken = 0;
+	struct runners r = {0};
 	struct tenant *t;
 
 	note_thrashing(s, w, v->now_ms);
+	for (size_t i = 0; i < v->count; i++)
+		note_growth(v->tenants[i], v->now_ms);
 	if (!release_thawed(v) && !s->is_thrashing)
 		return;
 	while ((t = take_next(v, false))) {
-		if (first && s->is_thrashing && taken + t->size_mib + floor > room) {
+		if (r.first && s->is_thrashing && r.expected_mib + t->size_mib + floor > room) {
 			t->awaits_turn = true;
 			t->frozen_ms = v->now_ms;
 			continue;
 		}
-		taken += t->size_mib;
-		first = first ? first : t;
+		if (!r.first)
+			t->turn_ms = v->now_ms;
+		add_runner(&r, t, !r.first);
 	}
 	while ((t = take_next(v, true))) {
-		const bool fits = !first || t->size_mib < SHORTAGE_SMALL_MIB ||
-				  taken + t->size_mib + floor * 5 / 4 <= room;
+		const bool fits = r.first && fits_beside(&r, t, room - MIN(room, floor * 5 / 4));
 
-		if (!fits && compare_claims(t, first, v->now_ms) <= 0)
+		if (r.first && !fits && compare_claims(t, r.first, v->now_ms) <= 0)
 			continue;
-		taken += t->size_mib;
-		first = first && fits ? first : t;
-		give_turn(t, v->now_ms);
+		add_runner(&r, t, !fits);
+		/* A job that only fills a gap is the first to wait again. */
+		if (fits)
+			release(t, v->now_ms);
+		else
+			give_turn(t, v->now_ms);
 	}
 	give_overdue_turn(s, v);
 }

@@ -13,7 +13,8 @@ enum { TOTAL = 1024, ROOM = 900, SWAP = 8192, JOBS_MAX = 12, STEP_MS = 100, DISK
 
 struct model {
 	struct tenant t;
-	int64_t work_ms; /* that is left */
+	int64_t work_ms;    /* that is left */
+	uint32_t grows_mib; /* that it has yet to take, one in each step */
 	bool sleeps;
 	unsigned int waits;
 };
@@ -54,8 +55,13 @@ static void run_jobs(void)
 	const uint32_t room = node.ceiling_mib ? (uint32_t)MIN(node.ceiling_mib, ROOM) : ROOM;
 	uint32_t wanted = 0, left = room;
 
-	for (const struct model *m = node.jobs; m < node.jobs + node.count; m++)
+	for (struct model *m = node.jobs; m < node.jobs + node.count; m++) {
+		const uint32_t growth = runs(m) && m->grows_mib;
+
+		m->t.size_mib += growth;
+		m->grows_mib -= growth;
 		wanted += runs(m) ? m->t.size_mib : 0;
+	}
 	node.swap.stalled = wanted > room ? 900 : 1;
 	node.swap.swapped_in_kib += wanted > room ? DISK_MIB << 10 : 0;
 	left -= MIN(wanted, room);
@@ -124,6 +130,32 @@ static void test_twice_the_memory_takes_turns(void **state)
 		assert_true(node.jobs[i].work_ms <= 0);
 		assert_in_range(node.jobs[i].waits, 0, 1);
 	}
+}
+
+static void test_growing_jobs_wait_while_small(void **state)
+{
+	uint32_t waiting_mib = 0;
+
+	for (int i = 0; i < 6; i++)
+		add(20, 200)->grows_mib = 580;
+	pass(150);
+	for (size_t i = 0; i < node.count; i++) {
+		waiting_mib += node.jobs[i].t.awaits_turn ? node.jobs[i].t.size_mib : 0;
+		assert_in_range(node.jobs[i].waits, 0, 1);
+	}
+	assert_in_range(waiting_mib, 500, 1000);
+	pass(1300);
+	for (size_t i = 0; i < node.count; i++)
+		assert_true(node.jobs[i].work_ms <= 0);
+}
+
+static void test_grown_jobs_run_together(void **state)
+{
+	for (int i = 0; i < 8; i++)
+		add(20, 300)->grows_mib = 230;
+	pass(3 * 300 + 100);
+	for (size_t i = 0; i < node.count; i++)
+		assert_true(node.jobs[i].work_ms <= 0);
 }
 
 static void test_ceiling_makes_no_jobs_thrash(void **state)
@@ -258,6 +290,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_jobs_that_fit_are_left_alone, reset),
 		cmocka_unit_test_setup(test_twice_the_memory_takes_turns, reset),
+		cmocka_unit_test_setup(test_growing_jobs_wait_while_small, reset),
+		cmocka_unit_test_setup(test_grown_jobs_run_together, reset),
 		cmocka_unit_test_setup(test_ceiling_makes_no_jobs_thrash, reset),
 		cmocka_unit_test_setup(test_job_that_is_too_large_runs, reset),
 		cmocka_unit_test_setup(test_idle_job_gives_up_its_turn, reset),
