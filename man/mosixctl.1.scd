@@ -57,7 +57,7 @@ filter the list of *ps*.
 
 *usage* [*-j*] [*--by* _KEYS_] [*--since* _TIME_] [*--until* _TIME_]
 	Sum the number, CPU time and memory time of your ended jobs in the whole cluster; root sees
-	all users. Memory time is resident memory times its duration: 2 GiB for three hours are
+	all users. Memory time is a job's size times its duration: 2 GiB for three hours are
 	6 GiB h. Each home answers for its own jobs. If one does not, *usage* names it and exits
 	with status 1.
 
@@ -89,7 +89,7 @@ filter the list of *ps*.
 |  *home*, *start*, *node*
 :  home, node where the job started, node where it runs now
 |  *pcpu*, *pmem*, *rss*
-:  CPU use in percent of one CPU, memory in percent of the node's memory, resident memory
+:  CPU use in percent of one CPU, memory in percent of the node's memory, size with swapped pages
 |  *demand*
 :  number of running or runnable tasks
 |  *procs*, *cpu*, *elapsed*, *moves*

@@ -338,8 +338,7 @@ static const char *without_prefix(const char *flag)
 	return strncmp(flag, UNSHOWN, strlen(UNSHOWN)) == 0 ? flag + strlen(UNSHOWN) : flag;
 }
 
-/* True if a program on @from may use instructions that @flag stands for, and @to can tell of them.
- */
+/* True if a program on @from may use the instructions of @flag, and @to can tell of them. */
 static bool is_instruction_flag(const char *flag, const struct cpu *from, const struct cpu *to)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++) {

@@ -28,8 +28,7 @@ struct register_areas;
 
 struct register_change {
 	bool shifts_sets; /* some of the job's registers have other offsets here */
-	/* Called after each MiB of code, which may come from home. A negative errno ends the work.
-	 */
+	/* Called after each MiB of code, perhaps from home. A negative errno ends the work. */
 	int (*progress)(void *arg);
 	void *arg;
 };

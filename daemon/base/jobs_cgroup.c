@@ -21,11 +21,9 @@
 #include "daemon/base/cgroups.h"
 #include "policy/balance/weight.h"
 
-#define OVERRUN_SHARE                                                              \
-	128 /* the kernel throttles jobs hard that are further above their ceiling \
-	     */
-/* Other releases of systemd start a service in its own cgroup, which controllers below it forbid.
- */
+/* The kernel throttles jobs hard that are further above their ceiling. */
+#define OVERRUN_SHARE 128
+/* Other releases of systemd start a service in its own cgroup, which controllers below forbid. */
 #define SUBGROUP_FIRST 254
 #define SUBGROUP_LAST 257
 

@@ -25,8 +25,7 @@ int compatibility_check(const struct node *from, const struct node *to, const st
 int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to,
 			      const struct cpu *cpu, struct err *e);
 
-/* True if @to is known to save other registers than a job that needs @cpu. It may refuse the job.
- */
+/* True if @to is known to save other registers than @cpu. It may refuse such a job. */
 bool compatibility_changes_registers(const struct cpu *cpu, const struct node *to);
 /*
  * True if the job of this home could then no longer come home, although it can now, and neither its

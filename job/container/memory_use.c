@@ -86,8 +86,7 @@ uint64_t memory_use_read_repeated(const pid_t *pids, int count)
 
 		if (proc_read(pids[i], "smaps_rollup", &text) < 0)
 			continue;
-		/* Other programs share the pages of files too, so a share of those is too little.
-		 */
+		/* Other programs share the pages of files too, so a share is too little. */
 		sum += bytes_after(text, "\nAnonymous:") + bytes_after(text, "\nSwap:");
 		shares += bytes_after(text, "\nPss_Anon:") + bytes_after(text, "\nSwapPss:");
 	}

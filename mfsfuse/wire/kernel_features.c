@@ -60,8 +60,7 @@ static bool change_file(int fd, struct timespec *ret_time)
 	return true;
 }
 
-/* tmpfs got such times together with ext4, XFS and btrfs. Without them, only a tick moves a time.
- */
+/* tmpfs got such times along with ext4, XFS and btrfs. Without them, only a tick moves a time. */
 bool kernel_has_fine_times(void)
 {
 	_cleanup_fd_ int fd = memfd_create("mosix-times", MFD_CLOEXEC);

@@ -277,7 +277,7 @@ manual() {
 	looks contents
 	page click 'a:text("mosix-web(7)")'
 	page click 'a:text("mosixctl(1)")'
-	page sees 'table.tbl' 'resident memory'
+	page sees 'table.tbl' 'size with swapped pages'
 	page click 'a:text("mosix-web(7)")'
 	page sees h1 VIEWS
 	looks manual

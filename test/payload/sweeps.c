@@ -3,8 +3,7 @@
  * sweeps MIB ROUNDS [CHILDREN]: a job that needs all its memory all the time. It fills MIB, and
  * then checks and changes each page in every round. Prints "full", and at last "right". With 0
  * rounds it waits for the file "go" and makes one; so many idle CHILDREN share its memory
- * meanwhile. With the
- * variable SHARED, that is shared memory.
+ * meanwhile. With the variable SHARED, that is shared memory.
  */
 #include <stdint.h>
 #include <stdio.h>
