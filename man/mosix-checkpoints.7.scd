@@ -63,7 +63,9 @@ With *--recover*, the home does not wait for a node that stays unreachable. If t
 checkpoint yet, it is lost. If the job ended on that node but could not report this to its home, it
 runs again from its last checkpoint. A recovery waits while no node suits the job or one of its
 children, and while the home cannot write to _/var/lib/mosix/jobs_. *mosixctl explain* says so. End
-the wait with *mosixctl kill -KILL* before you restore the job by hand.
+the wait with *mosixctl kill -KILL* before you restore the job by hand. If children need another CPU
+than home's, and the nodes that have it lack room for some of them, the recovery gives up after three
+tries; the checkpoint stays.
 
 The job needs the *mosix-init* with which it started. An upgrade keeps that program as
 _/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. If it is missing, root can copy it from another node.
