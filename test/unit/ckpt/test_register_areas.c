@@ -222,6 +222,8 @@ static void map_code(const void *bytes, size_t len, size_t place)
 	uint8_t *code = mmap(NULL, (size_t)2 * MIB, PROT_READ | PROT_WRITE,
 			     MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
+	if (!code || code == MAP_FAILED)
+		abort();
 	memcpy(code + place, bytes, len);
 	mprotect(code, (size_t)2 * MIB, PROT_READ | PROT_EXEC);
 	wait_for_ever();
