@@ -174,8 +174,7 @@ static void describe_other_cpus(const struct job *root, struct err *e)
 	else if (one_way.count)
 		err_set(e, 0,
 			" Running workers avoid %s, because they could not come home from a CPU "
-			"with "
-			"more registers; name it with --on if they need not.",
+			"with more registers; name it with --on if they need not.",
 			one_way.text);
 }
 

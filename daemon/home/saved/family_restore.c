@@ -107,7 +107,7 @@ static bool is_open_for(const struct node *n, const Mosix__JobSpec *s, const Mos
 	const uint32_t closed = NODE_DRAINING | (n && n->self ? 0 : NODE_NO_GUESTS);
 	struct node_facts facts;
 
-	return node_is_reachable(n) && !(gossip_io_facts(n, &facts) && facts.flags & closed) &&
+	return n && node_is_reachable(n) && !(gossip_io_facts(n, &facts) && facts.flags & closed) &&
 	       checkpoint_check_node(n, NULL) == 0 && node_info(n)->saves_families &&
 	       job_spec_tolerates(s, n->number) &&
 	       compatibility_check_saved(cpu, n, NULL, NULL) == 0;
