@@ -20,7 +20,7 @@ fuzz_targets = {
   'inherited': [[], [dep_ckpt_worker]],
   'job_spec': [[], [dep_job]],
   'kept': [[], [dep_ckpt_worker]],
-  'lane': [[], [dep_job]],
+  'lane': [[], [dep_job, dep_ckpt]],
   'ledger': [[], [dep_daemon]],
   'letter': [[], [dep_ctl]],
   'link': [[], [dep_link]],
