@@ -154,7 +154,8 @@ worker_splits() {
 	EOF
 	)" away
 	job=$(alice mosix-run -d -o /dev/null --spread sleep 1000)
-	wait_for 20 alice sh -c "mosixctl explain $job | grep 'avoid n2, because .*CPU'"
+	wait_for 20 alice sh -c "mosixctl explain $job | grep -e 'Its processes avoid n2, because its CPU' \
+		-e 'Running workers avoid n2, because they could not come home'"
 	alice mosixctl kill "$job"
 }
 ! campaign || try "a worker is split off to it if its user names it, and explain says why others stay" worker_splits
@@ -195,8 +196,8 @@ kind_is_lost() {
 ! campaign || try "a job and a family wait for a node of their kind, and say so" kind_is_lost
 
 child_is_damaged() {
-	family_saved damaged --on n2
-	alice sh -c 'dd if=/dev/zero of="$(echo damaged.child-*)" bs=1k seek=1 count=100 conv=notrunc'
+	family_saved zeroed --on n2
+	alice sh -c 'dd if=/dev/zero of="$(echo zeroed.child-*)" bs=1k seek=1 count=100 conv=notrunc'
 	lose_guests n2
 	assert_status 125 alice timeout 100 mosixctl wait "$job"
 	assert_match "$(alice mosixctl explain "$job" 2>&1 || true)" 'damaged|cut off'
