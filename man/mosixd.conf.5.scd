@@ -99,8 +99,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *memory* = _MIB_
 	Beyond this much memory, the kernel's OOM killer ends processes. Jobs under this limit get
-	no swap. If a user's jobs are in the swap when you set it, or run since before an upgrade
-	to 0.8.0, that begins when the user next has no job on the node. Default: 0 (no limit).
+	no swap. A user keeps the swap until all of that user's jobs have left the node, if they
+	were in the swap when you set the limit, or began before the upgrade to 0.8.0. Default: 0
+	(no limit).
 
 *processes* = _N_
 	The maximum number of processes and threads. Each job's *mosix-init* and *mosix-parent*
@@ -141,10 +142,10 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *any_cpu* = *yes* | *no*
 	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
-	*--on all*. Use it if all programs are built for the least CPU of the cluster. Unlike with
-	that option, balancing may then also move them to a CPU with more registers, from which they
-	cannot come home. See "What the destination needs" and "Where a job starts" in *mosix*(7).
-	Default: *no*.
+	*--on all*. Use it if all programs are built for the least CPU of the cluster. Unlike that
+	option, the setting also lets balancing move a job to a CPU with more registers.
+	The job cannot come home from there. *mosix*(7) explains that under "What the destination
+	needs" and "Where a job starts". Default: *no*.
 
 # [MOVES]
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Asks the kernel about sockets; see sock_diag.h. It does without libnl, which a deputy lacks.
- * Its sockets would also translate errno into coarser codes.
+ * Asks the kernel about sockets; see sock_diag.h. This file avoids libnl, which a deputy lacks.
+ * libnl's sockets would also translate errno into coarser codes.
  */
 #include "common/system/sock_diag.h"
 

@@ -59,7 +59,7 @@ static uint32_t growth_mib(const struct tenant *t)
 	return t->size_mib - MIN(t->size_mib, t->growth.from_mib);
 }
 
-/* The time that a job waits does not count, so it is expected to go on as it has stopped. */
+/* A job that waits keeps its last rate, because it will probably go on growing in its turn. */
 static void note_growth(struct tenant *t, int64_t now_ms)
 {
 	if (t->awaits_turn) {

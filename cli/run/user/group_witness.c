@@ -47,7 +47,7 @@ void group_witness_start(struct group_witness *w)
 	}
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	w->pid = pid > 0 ? pid : 0;
-	/* Beside a job of the same real-time priority, it could not even die. */
+	/* Beside a job of the same real-time priority, the child could not even die. */
 	if (w->pid)
 		scheduling_leave_real_time(w->pid);
 }
