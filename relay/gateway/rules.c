@@ -2,6 +2,9 @@
 /*
  * Writes the nftables rules of the gateway: published ports, masquerading for connections that jobs
  * open, and the filters that keep jobs and other machines apart.
+ *
+ * While a transaction replaces the rules, Linux can show a packet an empty map, or an empty set of
+ * ranges. So no rule has such a set, and a plain rule follows each map. Sets of single values work.
  */
 #include <errno.h>
 #include <nftables/libnftables.h>
@@ -12,6 +15,8 @@
 #include "common/net/flow.h"
 #include "common/net/published_port.h"
 #include "relay/gateway/gateway.h"
+
+#define CONDITION_MAX 128
 
 int rules_run(const char *commands, struct err *e)
 {
@@ -47,20 +52,27 @@ static void write_choice(FILE *f, const Mosix__GatewayPort *p, int family)
 				job_address_text(t->address, family).s, p->port->port);
 		first += t->weight;
 	}
-	fputs(" }", f);
+	fputs(" }\n", f);
 }
 
-static void write_target(FILE *f, const Mosix__GatewayPort *p, int family)
+/* Writes the rules that send the port's packets to its jobs. Each rule begins with @condition. */
+static void write_targets(FILE *f, const char *condition, const Mosix__GatewayPort *p, int family)
 {
-	const char *ip = family == AF_INET ? "ip" : "ip6";
+	const Mosix__GatewayTarget *heaviest = p->targets[0];
+	char rule[CONDITION_MAX + 32];
 
-	fprintf(f, "%s dport %u dnat %s to ", p->port->udp ? "udp" : "tcp", p->port->host_port, ip);
-	if (p->n_targets > 1)
+	snprintf(rule, sizeof(rule), "%s %s dport %u dnat %s to ", condition,
+		 p->port->udp ? "udp" : "tcp", p->port->host_port,
+		 family == AF_INET ? "ip" : "ip6");
+	if (p->n_targets > 1) {
+		fputs(rule, f);
 		write_choice(f, p, family);
-	else
-		fprintf(f, family == AF_INET ? "%s:%u" : "[%s]:%u",
-			job_address_text(p->targets[0]->address, family).s, p->port->port);
-	fputc('\n', f);
+	}
+	for (size_t i = 1; i < p->n_targets; i++)
+		if (p->targets[i]->weight > heaviest->weight)
+			heaviest = p->targets[i];
+	fprintf(f, family == AF_INET ? "%s%s:%u\n" : "%s[%s]:%u\n", rule,
+		job_address_text(heaviest->address, family).s, p->port->port);
 }
 
 static void write_port(FILE *f, const Mosix__GatewayPort *p, int family)
@@ -68,6 +80,7 @@ static void write_port(FILE *f, const Mosix__GatewayPort *p, int family)
 	const struct in6_addr host = published_port_host(p->port);
 	const int wanted = published_port_family(p->port);
 	const char *ip = family == AF_INET ? "ip" : "ip6";
+	char condition[CONDITION_MAX];
 
 	if (wanted != AF_UNSPEC && wanted != family)
 		return;
@@ -76,12 +89,28 @@ static void write_port(FILE *f, const Mosix__GatewayPort *p, int family)
 	 * IPv4, which may be all that the replicas have.
 	 */
 	if (family == AF_INET6 && p->replicas && address_is_any(&host))
-		fputs("ip6 daddr != ::1 ", f);
+		snprintf(condition, sizeof(condition), "ip6 daddr != ::1");
 	else if (address_is_any(&host))
-		fprintf(f, "meta nfproto %s ", family == AF_INET ? "ipv4" : "ipv6");
+		snprintf(condition, sizeof(condition), "meta nfproto %s",
+			 family == AF_INET ? "ipv4" : "ipv6");
 	else
-		fprintf(f, "%s daddr %s ", ip, published_port_host_text(p->port).s);
-	write_target(f, p, family);
+		snprintf(condition, sizeof(condition), "%s daddr %s", ip,
+			 published_port_host_text(p->port).s);
+	write_targets(f, condition, p, family);
+}
+
+/* A job cannot answer to a loopback address, and would answer another job directly. */
+static void write_as_gateway(FILE *f, struct pool pool, int family)
+{
+	const struct address_text gateway = job_address_text(pool_gateway(pool), family);
+	const bool ipv4 = family == AF_INET;
+	const char *ip = ipv4 ? "ip" : "ip6";
+
+	fprintf(f, TO_JOBS "ct status dnat %s saddr %s snat %s to %s\n", ip,
+		ipv4 ? "127.0.0.0/8" : "::1", ip, gateway.s);
+	fprintf(f, TO_JOBS "ct status dnat %s saddr %s/%u snat %s to %s\n", ip,
+		job_address_text(pool.base, family).s,
+		pool.prefix + (ipv4 ? 0 : JOB_ADDRESS_PREFIX6), ip, gateway.s);
 }
 
 static void write_translation(FILE *f, struct pool pool)
@@ -99,16 +128,12 @@ static void write_translation(FILE *f, struct pool pool)
 		"chain output { type nat hook output priority -100;\n%s"
 		"fib daddr type local jump published\n}\n",
 		device_has_ipv6() ? "" : "ip6 daddr ::1 return\n");
-	/* A job cannot answer to a loopback address, and would answer another job directly. */
-	fprintf(f,
-		"chain postrouting { type nat hook postrouting priority srcnat;\n" FROM_JOBS
-		"jump " SOURCE_PORT_CHAIN "\n" TO_JOBS
-		"ct status dnat ip saddr { 127.0.0.0/8, %s/%u } snat ip to %s\n" TO_JOBS
-		"ct status dnat ip6 saddr { ::1, %s/%u } snat ip6 to %s\n" FROM_JOBS
-		"oifname != \"" GATEWAY_DEVICE "\" masquerade\n}\n",
-		job_address_text(pool.base, AF_INET).s, pool.prefix, gateway.s,
-		job_address_text(pool.base, AF_INET6).s, JOB_ADDRESS_PREFIX6 + pool.prefix,
-		job_address_text(pool_gateway(pool), AF_INET6).s);
+	fputs("chain postrouting { type nat hook postrouting priority srcnat;\n" FROM_JOBS
+	      "jump " SOURCE_PORT_CHAIN "\n",
+	      f);
+	write_as_gateway(f, pool, AF_INET);
+	write_as_gateway(f, pool, AF_INET6);
+	fputs(FROM_JOBS "oifname != \"" GATEWAY_DEVICE "\" masquerade\n}\n", f);
 }
 
 /* True if some job has named the port, and programs of home reach it at 127.0.0.1. */
@@ -133,7 +158,7 @@ static void write_home_ports(FILE *f, const Mosix__GatewayConfig *m, struct pool
 	fputs("chain to_loopback {\n", f);
 	for (size_t i = 0; i < m->n_ports; i++)
 		if (is_home_port(m, m->ports[i]->port))
-			write_target(f, m->ports[i], AF_INET);
+			write_targets(f, "", m->ports[i], AF_INET);
 	fputs("dnat ip to 127.0.0.1\n}\n", f);
 	fprintf(f,
 		"chain home_ports { type nat hook prerouting priority dstnat - 1;\n" FROM_JOBS

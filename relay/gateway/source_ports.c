@@ -64,33 +64,36 @@ static void find_closed_ports(bool closed[PORTS], const Mosix__GatewayConfig *m,
 	close_server_ports(closed, "/proc/net/udp6", TCP_CLOSE);
 }
 
-static void write_range(FILE *f, struct port_range r)
-{
-	fprintf(f, " %u", r.first);
-	if (r.count > 1)
-		fprintf(f, "-%u", r.first + r.count - 1);
-}
-
-/* Defines $closed_ports, and $open_ports as the longest range between them. */
-static void write_port_lists(FILE *f, const bool closed[PORTS])
+/* Defines $open_ports as the longest range without a closed port. */
+static void write_open_ports(FILE *f, const bool closed[PORTS])
 {
 	struct port_range open = {PORTS - 1, 0};
-	unsigned int end;
+	unsigned int count = 0;
 
-	fputs("define closed_ports = {", f);
-	for (unsigned int first = 0; first < PORTS; first = end) {
-		for (end = first; end < PORTS && closed[end] == closed[first];)
-			end++;
-		if (closed[first]) {
-			write_range(f, (struct port_range){first, end - first});
-			fputc(',', f);
-		} else if (end - first > open.count) {
-			open = (struct port_range){first, end - first};
-		}
+	for (unsigned int port = 0; port < PORTS; port++) {
+		count = closed[port] ? 0 : count + 1;
+		if (count > open.count)
+			open = (struct port_range){port + 1 - count, count};
 	}
-	fputs(" }\ndefine open_ports =", f);
-	write_range(f, open);
+	fprintf(f, "define open_ports = %u", open.first);
+	if (open.count > 1)
+		fprintf(f, "-%u", open.first + open.count - 1);
 	fputc('\n', f);
+}
+
+/* Writes rules that apply @action to closed ports. rules.c says why they have no set of ranges. */
+static void write_closed_ports(FILE *f, const bool closed[PORTS], const char *action)
+{
+	unsigned int port = 0, count = 0;
+
+	while (port < PORTS && closed[port])
+		port++;
+	fprintf(f, TCP_OR_UDP "th sport <= %u %s\n", port - 1, action);
+	for (; port < PORTS; port++)
+		if (closed[port])
+			fprintf(f, "%s %u,", count++ ? "" : TCP_OR_UDP "th sport {", port);
+	if (count)
+		fprintf(f, " } %s\n", action);
 }
 
 /* True if other machines reach the port over @family. */
@@ -123,13 +126,14 @@ static void write_own_ports(FILE *f, const Mosix__GatewayConfig *m, int family)
 		fputs(" } return\n", f);
 }
 
-static void write_port_chain(FILE *f, const Mosix__GatewayConfig *m, const char *name,
-			     const char *if_closed)
+static void write_port_chain(FILE *f, const Mosix__GatewayConfig *m, const bool closed[PORTS],
+			     const char *name, const char *if_closed)
 {
 	fprintf(f, "chain %s {\n", name);
 	write_own_ports(f, m, AF_INET);
 	write_own_ports(f, m, AF_INET6);
-	fprintf(f, TCP_OR_UDP "th sport $closed_ports %s\n}\n", if_closed);
+	write_closed_ports(f, closed, if_closed);
+	fputs("}\n", f);
 }
 
 void source_ports_write(FILE *f, const Mosix__GatewayConfig *m)
@@ -138,8 +142,8 @@ void source_ports_write(FILE *f, const Mosix__GatewayConfig *m)
 	bool closed[PORTS];
 
 	find_closed_ports(closed, m, unprivileged);
-	write_port_lists(f, closed);
-	write_port_chain(f, m, SOURCE_PORT_CHAIN, "masquerade to :$open_ports");
+	write_open_ports(f, closed);
+	write_port_chain(f, m, closed, SOURCE_PORT_CHAIN, "masquerade to :$open_ports");
 	/*
 	 * Home itself sees the job's own address, which an export for a whole network may cover.
 	 * Without "random", NAT would reuse home's address from the port's other flows.
@@ -149,7 +153,7 @@ void source_ports_write(FILE *f, const Mosix__GatewayConfig *m)
 		"th sport < %u snat to :$open_ports random\n}\n",
 		unprivileged);
 	/* If another flow has the job's port, NAT picks any other. Drop a first packet then. */
-	write_port_chain(f, m, "check_source_port", "drop");
+	write_port_chain(f, m, closed, "check_source_port", "drop");
 	fputs("chain translated { type filter hook postrouting priority srcnat + 1;\n" FROM_JOBS
 	      "ct status & confirmed == 0 jump check_source_port\n}\n",
 	      f);

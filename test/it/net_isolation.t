@@ -139,6 +139,15 @@ ports_of_others() {
 }
 step "a job sends from a free port of home or one that it publishes, but not from another server's" ports_of_others
 
+# relay/gateway/rules.c says why.
+no_sets_of_ranges() {
+	step_job mirror -n n3 -p 7003:80 -p 7004:80 -- "$netprobe mirror 80"
+	lab sh n1 nft list table inet mosix >"$test_tmp/rules"
+	grep -E 'sport \{.* 7003, 7004' "$test_tmp/rules"
+	fails grep -E '\{[^}]*[-/][0-9]' "$test_tmp/rules"
+}
+step "the rules have no set of ranges, which could miss a closed port while they are replaced" no_sets_of_ranges
+
 # rights_of NODE NAME: prints the user, capabilities, no_new_privs and seccomp mode of a process
 rights_of() {
 	# shellcheck disable=SC2016

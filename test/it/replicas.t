@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks mosix-run --replicas, and the answers to HAProxy's agent-check.
 # everyday: replicas share requests by load; none fails while they move, end or start; the agent-check's answers
+# campaign: no request fails while the gateway's rules are replaced without pause
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -119,6 +120,14 @@ drained() {
 	clients_end_well
 }
 step "no request fails while a node is drained" drained
+
+rules_replaced() {
+	mock n1 rules "$netprobe" replace_rules
+	probe n4 tally $home4 8080 10000
+	probe n1 tally 127.0.0.1 8080 10000
+	lab sh n1 systemctl is-active mock-rules
+}
+! campaign || step "no request fails while the gateway's rules are replaced" rules_replaced
 
 daemon_restarts() {
 	local jobs job

@@ -4,6 +4,7 @@
 A server prints "ready" when it listens, and runs until it is killed. A probe prints its result.
 """
 import collections
+import ctypes
 import errno
 import os
 import socket
@@ -136,6 +137,19 @@ def mirror(port):
     hosts = "0.0.0.0", "::"
     ready(*((over_udp, free_socket(host, port)) for host in hosts),
           *((over_tcp, socket.create_server((host, int(port)), family=family_of(host))) for host in hosts))
+
+
+def replace_rules():
+    """Replaces the gateway's rules by the same ones for ever, as mosix-gateway does now and then."""
+    table = b"table inet mosix"
+    commands = b"flush %s\n" % table + subprocess.check_output([b"nft", b"list", *table.split()])
+    nft = ctypes.CDLL("libnftables.so.1")
+    nft.nft_ctx_new.restype = ctypes.c_void_p
+    context = ctypes.c_void_p(nft.nft_ctx_new(0))
+    assert nft.nft_run_cmd_from_buffer(context, commands) == 0
+    print("ready", flush=True)
+    while True:
+        assert nft.nft_run_cmd_from_buffer(context, commands) == 0
 
 
 # ---------------------------------------------------------------- probes
