@@ -14,10 +14,12 @@
 #include <sys/param.h>
 
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/word_list.h"
 
 #define NAMED_MAX 8 /* most missing flags that a message names */
+#define KERNEL_FLAGS "flags\t\t:"
 
 #define XSAVE_LEAF 0xdu
 #define XSAVE_LEGACY_SIZE 576u /* x87, SSE and the header */
@@ -27,10 +29,11 @@
 
 /*
  * Older releases compare the flags of /proc/cpuinfo. A feature that Linux 6.7 does not show there
- * gets this prefix, so that they ignore it. Every list from CPUID has the flag FROM_CPUID.
+ * gets a prefix, so that they ignore it; those before 0.3.0 ignore any that begins with "cqm".
+ * Every list from CPUID has the flag FROM_CPUID.
  */
-#define UNSHOWN "x86_"
-#define FROM_CPUID UNSHOWN "64"
+#define UNSHOWN "cqm:"
+#define FROM_CPUID UNSHOWN "cpuid"
 
 enum cpuid_register { EAX, EBX, ECX, EDX };
 
@@ -255,10 +258,33 @@ static int merge_flags(char *const *a, size_t na, char *const *b, size_t nb, str
 	return 0;
 }
 
+static bool is_read_from_cpuid(const char *flag)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
+		if (strcmp(features[i].name, flag) == 0)
+			return true;
+	return strcmp(flag, "fsgsbase") == 0;
+}
+
+/* Returns the line of flags in /proc/cpuinfo, which the caller frees, or NULL. */
+static char *read_kernel_flags(void)
+{
+	_cleanup_file_ FILE *f = fopen("/proc/cpuinfo", "re");
+	_cleanup_free_ char *line = NULL;
+	size_t size = 0;
+
+	while (f && getline(&line, &size, f) > 0)
+		if (strncmp(line, KERNEL_FLAGS, strlen(KERNEL_FLAGS)) == 0)
+			return steal_ptr(line);
+	return NULL;
+}
+
 int cpu_read(struct cpu *ret)
 {
+	_cleanup_free_ char *line = read_kernel_flags();
+	char *rest = line ? line + strlen(KERNEL_FLAGS) : NULL;
 	struct cpu c = {.xfeatures = cpu_xcr0(), .xsave_size = cpu_xsave_size()};
-	const char *names[ARRAY_SIZE(features) + 3];
+	const char *names[CPU_FLAGS_MAX + 1] = {NULL};
 	size_t count = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
@@ -272,6 +298,10 @@ int cpu_read(struct cpu *ret)
 		c.registers = CPU_REGISTERS_ADAPTABLE;
 		names[count++] = FROM_CPUID;
 	}
+	/* Releases before 0.3.0 take most flags of the kernel for features that a job needs. */
+	for (const char *flag; count < CPU_FLAGS_MAX && (flag = strsep(&rest, " \n"));)
+		if (*flag && !is_read_from_cpuid(flag) && !word_list_has(names, flag))
+			names[count++] = flag;
 	qsort(names, count, sizeof(*names), compare_flags);
 	if (merge_flags((char *const *)names, count, NULL, 0, &c) < 0) {
 		cpu_done(&c);

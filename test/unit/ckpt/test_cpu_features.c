@@ -71,23 +71,23 @@ static void test_flags_that_linux_hides(void **state)
 {
 	struct err e;
 
-	assert_false(subset("x86_64 x86_avx_ifma", "x86_64", &e));
+	assert_false(subset("cqm:avx_ifma cqm:cpuid", "cqm:cpuid", &e));
 	assert_non_null(strstr(e.text, "(avx_ifma)"));
-	assert_true(subset("fpu x86_64 x86_avx_ifma", "fpu smep", NULL));
-	assert_true(subset("avx_ifma", "x86_64 x86_avx_ifma", NULL));
-	assert_false(subset("avx_ifma", "x86_64", NULL));
+	assert_true(subset("cqm:avx_ifma cqm:cpuid fpu", "fpu smep", NULL));
+	assert_true(subset("avx_ifma", "cqm:avx_ifma cqm:cpuid", NULL));
+	assert_false(subset("avx_ifma", "cqm:cpuid", NULL));
 }
 
 /* The record of an older release must suit the very machine on which it was made. */
 static void test_flags_that_only_linux_shows(void **state)
 {
-	struct cpu old = parse("avx avx512bw"), own = parse("avx x86_64");
+	struct cpu old = parse("avx avx512bw"), own = parse("avx cqm:cpuid");
 
 	old.xfeatures = own.xfeatures = XCR0_SSE | XCR0_AVX;
 	assert_true(cpu_is_suitable(&old, &own, "n2", NULL));
 	old.xfeatures = own.xfeatures = XCR0_SSE | XCR0_AVX | XCR0_AVX512;
 	assert_false(cpu_is_suitable(&old, &own, "n2", NULL));
-	assert_true(subset("avx_of_a_later_kernel", "x86_64", NULL));
+	assert_true(subset("avx_of_a_later_kernel", "cqm:cpuid", NULL));
 	assert_false(subset("avx_of_a_later_kernel", "fpu", NULL));
 	cpu_done(&old);
 	cpu_done(&own);
@@ -171,6 +171,14 @@ static void test_layout(void **state)
 	assert_int_equal(cpu_xsave_size_for(~UINT64_C(0)), cpu_xsave_size());
 }
 
+static bool has(const struct cpu *c, const char *flag)
+{
+	for (size_t i = 0; i < c->flag_count; i++)
+		if (strcmp(c->flags[i], flag) == 0)
+			return true;
+	return false;
+}
+
 /* An older release on the same CPU reports these flags. The kernel may hide some. */
 static void test_covers_cpuinfo(void **state)
 {
@@ -187,6 +195,8 @@ static void test_covers_cpuinfo(void **state)
 	assert_string_equal(list, "");
 	if (cpu_list_missing(&own, &old, list))
 		print_message("this kernel hides %s\n", list);
+	/* Releases before 0.3.0 demand this flag of any node. */
+	assert_true(has(&own, "sep"));
 	cpu_done(&old);
 	cpu_done(&own);
 }
