@@ -80,7 +80,7 @@ def keep_evidence(cluster, jobs):
     for node in plan.HOMES:
         with open(cluster.logs / f"n{node}.tar", "w") as file:
             words = ["sh", "-c", "find /home/*/mixed -type f ! -name '*series.*' ! -name 'saved.*' | tar -c -T -"]
-            subprocess.run(cluster.argv(node, words), stdout=file, stderr=subprocess.DEVNULL)
+            subprocess.run(cluster.argv(node, ["timeout", "60", *words]), stdout=file, stderr=subprocess.DEVNULL)
 
 
 def play_round(cluster, seed, tally):

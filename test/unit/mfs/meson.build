@@ -7,6 +7,7 @@ unit_tests += {
   'mfs_name_set': [[], [dep_mfs_wire]],
   'mfs_page_copies': [[], [dep_mfs_client]],
   'mfs_recalls': [[], [dep_mfs_srv]],
+  'mfs_server_exit': [[], [dep_mfs_srv]],
   'mfs_wire': [[], [dep_mfs_wire]],
 }
 

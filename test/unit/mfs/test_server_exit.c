@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests that the file server can end while a gate holds a call on a file system that it watches. */
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/fanotify.h>
+#include <sys/mount.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
+
+#include "mfsfuse/server/changes/gate.h"
+#include "mfsfuse/server/changes/queue.h"
+#include "test/unit/harness.h"
+
+#define PATIENCE_MS 30000
+#define UNSUPPORTED 77
+
+/* Exits while the gate holds an open, which begins when @go is closed. */
+static _Noreturn void serve(const char *path, bool has_gate_first, int go)
+{
+	const int file = open(path, O_RDONLY | O_CLOEXEC);
+	struct change_queue *queue;
+	struct gate gate = {0};
+
+	if (has_gate_first)
+		gate_start_closed(&gate);
+	queue = change_queue_new(0);
+	if (!has_gate_first)
+		gate_start_closed(&gate);
+	if (gate.fan < 0 || chdir("/proc/self/fd") < 0)
+		_exit(UNSUPPORTED);
+	if (change_queue_watch(queue, FAN_MARK_FILESYSTEM, FAN_MODIFY, file) < 0 ||
+	    !gate_watch(&gate, file))
+		_exit(1);
+	close(go);
+	_exit(poll(&(struct pollfd){.fd = gate.fan, .events = POLLIN}, 1, PATIENCE_MS) != 1);
+}
+
+static void check_exit(bool has_gate_first)
+{
+	struct pollfd end = {.events = POLLIN};
+	int go[2], status, ended;
+	pid_t server, opener;
+	char *dir;
+
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+		skip();
+	dir = test_mkdir();
+	assert_int_equal(mount("test", dir, "tmpfs", 0, NULL), 0);
+	test_write(test_path(dir, "file"), "");
+	test_socketpair(go);
+	server = fork();
+	if (server == 0)
+		serve(test_path(dir, "file"), has_gate_first, go[1]);
+	close(go[1]);
+	opener = fork();
+	if (opener == 0)
+		_exit(read(go[0], &status, 1) != 0 || open(test_path(dir, "file"), O_RDONLY) < 0);
+	assert_true(server > 0 && opener > 0);
+	end.fd = pidfd_open(server, 0);
+	ended = poll(&end, 1, PATIENCE_MS);
+	kill(opener, SIGKILL);
+	assert_int_equal(waitpid(opener, NULL, 0), opener);
+	assert_int_equal(waitpid(server, &status, 0), server);
+	close(end.fd);
+	close(go[0]);
+	assert_int_equal(umount2(dir, MNT_DETACH), 0);
+	test_rmdir(dir);
+	if (status == W_EXITCODE(UNSUPPORTED, 0))
+		skip();
+	assert_int_equal(status, 0);
+	assert_int_equal(ended, 1);
+}
+
+static void test_gate_has_the_lower_descriptor(void **state)
+{
+	check_exit(true);
+}
+
+static void test_gate_has_the_higher_descriptor(void **state)
+{
+	check_exit(false);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_gate_has_the_lower_descriptor),
+		cmocka_unit_test(test_gate_has_the_higher_descriptor),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
