@@ -30,6 +30,7 @@
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/changes/group_closer.h"
 #include "mfsfuse/server/daemon_requests.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/era.h"
@@ -243,6 +244,9 @@ static int server_init(struct err *e)
 	deleg_block_signals();
 	raise_limits();
 	umask(0);
+	r = group_closer_start();
+	if (r < 0)
+		return err_sys(e, r, "cannot start mosix-closer");
 	r = credentials_init();
 	if (r < 0)
 		return err_sys(e, r, "cannot read own capabilities");

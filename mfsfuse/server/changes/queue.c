@@ -5,15 +5,14 @@
 #include <signal.h>
 #include <sys/epoll.h>
 #include <sys/fanotify.h>
-#include <sys/socket.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 #include <utlist.h>
 #include <linux/magic.h>
 
 #include "common/fd.h"
-#include "mfsfuse/server/base/closer.h"
 #include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/changes/group_closer.h"
 
 #define EVENT_MAX 2048      /* ample for two handles and two names */
 #define QUEUE_READS_MAX 256 /* more than a full queue needs */
@@ -23,7 +22,6 @@ enum group_kind { GROUP_MAIN, GROUP_SUBVOLUME, GROUP_DEVICE, GROUP_KINDS };
 
 struct change_group {
 	int fan;
-	int keeper; /* see keep_group() */
 	enum group_kind kind;
 	uint64_t id; /* the fsid of a subvolume, or the device */
 	struct change_group *next;
@@ -52,24 +50,6 @@ bool thread_is_ours(pid_t tid)
 
 /* ------------------------------------------------------------------ groups */
 
-/*
- * Closing a group waits for the calls that a gate holds at its files. At our exit or exec, Linux
- * may close the group before that gate, and would then wait for ever. So a message in a socket has
- * the last reference to the group: Linux drops that after it has closed all descriptors.
- */
-static bool keep_group(struct change_group *g)
-{
-	int ends[2];
-	ssize_t r;
-
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
-		return false;
-	g->keeper = ends[0];
-	r = unix_send_fd(ends[1], "", 1, g->fan, 0);
-	fd_close(ends[1]);
-	return r == 1;
-}
-
 static bool open_group(const struct change_queue *q, struct change_group *g)
 {
 	struct epoll_event event = {.events = EPOLLIN, .data.ptr = g};
@@ -81,8 +61,10 @@ static bool open_group(const struct change_queue *q, struct change_group *g)
 	if (!(q->flags & CHANGES_BY_PROCESS))
 		flags |= FAN_REPORT_TID;
 	g->fan = fanotify_init(flags, O_RDONLY | O_CLOEXEC);
-	return g->fan >= 0 && keep_group(g) &&
-	       (q->epoll < 0 || epoll_ctl(q->epoll, EPOLL_CTL_ADD, g->fan, &event) == 0);
+	if (g->fan < 0)
+		return false;
+	group_closer_add(&g->fan);
+	return q->epoll < 0 || epoll_ctl(q->epoll, EPOLL_CTL_ADD, g->fan, &event) == 0;
 }
 
 static struct change_group *add_group(struct change_queue *q, enum group_kind kind, uint64_t id)
@@ -91,10 +73,9 @@ static struct change_group *add_group(struct change_queue *q, enum group_kind ki
 
 	if (!g)
 		return NULL;
-	*g = (struct change_group){.keeper = -1, .kind = kind, .id = id};
+	*g = (struct change_group){.kind = kind, .id = id};
 	if (!open_group(q, g)) {
-		fd_close(g->fan);
-		fd_close(g->keeper);
+		group_closer_close(&g->fan);
 		free(g);
 		return NULL;
 	}
@@ -106,8 +87,7 @@ static struct change_group *add_group(struct change_queue *q, enum group_kind ki
 void change_queue_remove_group(struct change_queue *q, struct change_group *g)
 {
 	(void)epoll_ctl(q->epoll, EPOLL_CTL_DEL, g->fan, NULL);
-	fd_close(g->fan);
-	close_later(g->keeper);
+	group_closer_close(&g->fan);
 	LL_DELETE(q->further, g);
 	q->counts[g->kind]--;
 	free(g);
@@ -127,7 +107,7 @@ struct change_queue *change_queue_new(unsigned int flags)
 	if (!q)
 		return NULL;
 	q->flags = flags;
-	q->main.fan = q->main.keeper = -1;
+	q->main.fan = -1;
 	q->epoll = has_groups ? epoll_create1(EPOLL_CLOEXEC) : -1;
 	if ((!has_groups || q->epoll >= 0) && open_group(q, &q->main))
 		return q;
@@ -144,8 +124,7 @@ void change_queue_free(struct change_queue *q)
 	while (q->further)
 		change_queue_remove_group(q, q->further);
 	fd_close(q->epoll);
-	fd_close(q->main.fan);
-	fd_close(q->main.keeper);
+	group_closer_close(&q->main.fan);
 	free(q);
 }
 

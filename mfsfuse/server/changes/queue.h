@@ -40,7 +40,7 @@ struct change_queue;
 
 /* Returns NULL and sets errno if it fails. */
 struct change_queue *change_queue_new(unsigned int flags);
-/* Waits for the kernel, so hold no lock that others need. */
+/* May wait for the kernel, so hold no lock that others need. */
 void change_queue_free(struct change_queue *q);
 /* Returns a descriptor that is readable while the queue has events. */
 int change_queue_fd(const struct change_queue *q);

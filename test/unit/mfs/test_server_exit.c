@@ -9,23 +9,28 @@
 #include <sys/wait.h>
 
 #include "mfsfuse/server/changes/gate.h"
+#include "mfsfuse/server/changes/group_closer.h"
 #include "mfsfuse/server/changes/queue.h"
 #include "test/unit/harness.h"
 
 #define PATIENCE_MS 30000
 #define UNSUPPORTED 77
 
+enum way { GATE_FIRST, GATE_LAST, QUEUE_FREED };
+
 /* Exits while the gate holds an open, which begins when @go is closed. */
-static _Noreturn void serve(const char *path, bool has_gate_first, int go)
+static _Noreturn void serve(const char *path, enum way way, int go)
 {
 	const int file = open(path, O_RDONLY | O_CLOEXEC);
 	struct change_queue *queue;
 	struct gate gate = {0};
 
-	if (has_gate_first)
+	if (group_closer_start() < 0)
+		_exit(1);
+	if (way != GATE_LAST)
 		gate_start_closed(&gate);
 	queue = change_queue_new(0);
-	if (!has_gate_first)
+	if (way == GATE_LAST)
 		gate_start_closed(&gate);
 	if (gate.fan < 0 || chdir("/proc/self/fd") < 0)
 		_exit(UNSUPPORTED);
@@ -33,10 +38,14 @@ static _Noreturn void serve(const char *path, bool has_gate_first, int go)
 	    !gate_watch(&gate, file))
 		_exit(1);
 	close(go);
-	_exit(poll(&(struct pollfd){.fd = gate.fan, .events = POLLIN}, 1, PATIENCE_MS) != 1);
+	if (poll(&(struct pollfd){.fd = gate.fan, .events = POLLIN}, 1, PATIENCE_MS) != 1)
+		_exit(1);
+	if (way == QUEUE_FREED)
+		change_queue_free(queue);
+	_exit(0);
 }
 
-static void check_exit(bool has_gate_first)
+static void check_exit(enum way way)
 {
 	struct pollfd end = {.events = POLLIN};
 	int go[2], status, ended;
@@ -51,7 +60,7 @@ static void check_exit(bool has_gate_first)
 	test_socketpair(go);
 	server = fork();
 	if (server == 0)
-		serve(test_path(dir, "file"), has_gate_first, go[1]);
+		serve(test_path(dir, "file"), way, go[1]);
 	close(go[1]);
 	opener = fork();
 	if (opener == 0)
@@ -74,12 +83,17 @@ static void check_exit(bool has_gate_first)
 
 static void test_gate_has_the_lower_descriptor(void **state)
 {
-	check_exit(true);
+	check_exit(GATE_FIRST);
 }
 
 static void test_gate_has_the_higher_descriptor(void **state)
 {
-	check_exit(false);
+	check_exit(GATE_LAST);
+}
+
+static void test_queue_is_freed_first(void **state)
+{
+	check_exit(QUEUE_FREED);
 }
 
 int main(void)
@@ -87,6 +101,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_gate_has_the_lower_descriptor),
 		cmocka_unit_test(test_gate_has_the_higher_descriptor),
+		cmocka_unit_test(test_queue_is_freed_first),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs mosix-closer; see group_closer.h. A message names a group, and brings or ends its copy. */
+#include "mfsfuse/server/changes/group_closer.h"
+
+#include <errno.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/system/child.h"
+
+#define NAME "mosix-closer"
+#define GROUPS_MAX 4096
+
+static int closer = -1;
+
+static _Noreturn void keep_groups(int sk)
+{
+	static struct {
+		uintptr_t name;
+		int fan;
+	} groups[GROUPS_MAX];
+	const size_t title_size = strlen(program_invocation_name) + 1;
+	size_t count = 0, i;
+	uintptr_t name;
+	int fan;
+
+	/* "kill $(pidof mosix-mfsd)" must spare us. */
+	snprintf(program_invocation_name, title_size, "%-*s", (int)title_size, NAME);
+	while (unix_receive_fd(sk, &name, sizeof(name), &fan, 0) == sizeof(name)) {
+		for (i = 0; i < count && groups[i].name != name;)
+			i++;
+		if (i < count) {
+			fd_close(groups[i].fan);
+			groups[i] = groups[--count];
+		}
+		if (fan >= 0 && count < GROUPS_MAX) {
+			groups[count].name = name;
+			groups[count++].fan = fan;
+		} else {
+			fd_close(fan);
+		}
+	}
+	_exit(0);
+}
+
+/* The process is no child of ours, because our successor would not know that it must reap one. */
+int group_closer_start(void)
+{
+	struct child_setup setup = {.name = NAME, .close_fds = true};
+	_cleanup_fd_ int ours = -1, theirs = -1;
+	int ends[2];
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+		return -errno;
+	ours = ends[0];
+	theirs = setup.keep[0] = ends[1];
+	pid = child_fork(&setup, NULL);
+	if (pid == 0) {
+		pid = fork();
+		if (pid == 0)
+			keep_groups(theirs);
+		_exit(pid < 0);
+	}
+	if (pid < 0)
+		return pid;
+	if (child_wait(pid) != 0)
+		return -EAGAIN;
+	closer = steal_fd(&ours);
+	return 0;
+}
+
+void group_closer_add(const int *fan)
+{
+	const uintptr_t name = (uintptr_t)fan;
+
+	(void)unix_send_fd(closer, &name, sizeof(name), *fan, 0);
+}
+
+void group_closer_close(int *fan)
+{
+	const uintptr_t name = (uintptr_t)fan;
+
+	*fan = fd_close(*fan);
+	(void)TEMP_FAILURE_RETRY(send(closer, &name, sizeof(name), MSG_NOSIGNAL));
+}
