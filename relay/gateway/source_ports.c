@@ -19,6 +19,7 @@
 #define PORTS 65536u
 /* The time for each list of sockets: a user with very many must not stall the gateway. */
 #define LIST_MS 2000
+#define SET_MAX 1000 /* Linux fills a set of ports in quadratic time */
 #define TCP_OR_UDP "meta l4proto { tcp, udp } "
 
 struct port_range {
@@ -89,9 +90,14 @@ static void write_closed_ports(FILE *f, const bool closed[PORTS], const char *ac
 	while (port < PORTS && closed[port])
 		port++;
 	fprintf(f, TCP_OR_UDP "th sport <= %u %s\n", port - 1, action);
-	for (; port < PORTS; port++)
-		if (closed[port])
-			fprintf(f, "%s %u,", count++ ? "" : TCP_OR_UDP "th sport {", port);
+	for (; port < PORTS; port++) {
+		if (!closed[port])
+			continue;
+		fprintf(f, "%s %u,", count ? "" : TCP_OR_UDP "th sport {", port);
+		count = (count + 1) % SET_MAX;
+		if (!count)
+			fprintf(f, " } %s\n", action);
+	}
 	if (count)
 		fprintf(f, " } %s\n", action);
 }

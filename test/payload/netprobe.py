@@ -139,6 +139,17 @@ def mirror(port):
           *((over_tcp, socket.create_server((host, int(port)), family=family_of(host))) for host in hosts))
 
 
+def occupy(first, last):
+    """Binds these UDP ports on 127.0.0.2, in as many processes as their limit of descriptors demands."""
+    for start in range(int(first), int(last) + 1, 1000):
+        held = [free_socket("127.0.0.2", port) for port in range(start, min(start + 1000, int(last) + 1))]
+        if not os.fork():
+            threading.Event().wait()
+        for sock in held:
+            sock.close()
+    ready()
+
+
 def replace_rules():
     """Replaces the gateway's rules by the same ones for ever, as mosix-gateway does now and then."""
     table = b"table inet mosix"
