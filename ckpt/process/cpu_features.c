@@ -258,12 +258,12 @@ static int merge_flags(char *const *a, size_t na, char *const *b, size_t nb, str
 	return 0;
 }
 
-static bool is_read_from_cpuid(const char *flag)
+bool cpu_flag_is_from_cpuid(const char *flag)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
 		if (strcmp(features[i].name, flag) == 0)
 			return true;
-	return strcmp(flag, "fsgsbase") == 0;
+	return strcmp(flag, "fsgsbase") == 0 || strncmp(flag, UNSHOWN, strlen(UNSHOWN)) == 0;
 }
 
 /* Returns the line of flags in /proc/cpuinfo, which the caller frees, or NULL. */
@@ -300,7 +300,7 @@ int cpu_read(struct cpu *ret)
 	}
 	/* Releases before 0.3.0 take most flags of the kernel for features that a job needs. */
 	for (const char *flag; count < CPU_FLAGS_MAX && (flag = strsep(&rest, " \n"));)
-		if (*flag && !is_read_from_cpuid(flag) && !word_list_has(names, flag))
+		if (*flag && !cpu_flag_is_from_cpuid(flag) && !word_list_has(names, flag))
 			names[count++] = flag;
 	qsort(names, count, sizeof(*names), compare_flags);
 	if (merge_flags((char *const *)names, count, NULL, 0, &c) < 0) {

@@ -57,6 +57,8 @@ struct cpu {
 /* Returns 0 or -ENOMEM. */
 int cpu_read(struct cpu *ret);
 void cpu_done(struct cpu *c);
+/* False for the further flags of the kernel, which cpu_read() lists only for older releases. */
+bool cpu_flag_is_from_cpuid(const char *flag);
 uint64_t cpu_xcr0(void);
 uint32_t cpu_xsave_size(void);
 /* Returns how many bytes XSAVE needs here for those of the register @sets that this CPU has. */
