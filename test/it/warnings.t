@@ -12,7 +12,7 @@ on_exit 'each_node_up rm -rf /run/mosix-fail; end_jobs_of alice'
 script() {
 	# shellcheck disable=SC2016
 	lab sh -u alice n1 timeout 100 bash -ec 'cd "$(mktemp -d -p ~)"
-		trap "touch go; wait; ipcrm -a; rm -rf $PWD /dev/shm/sem.lock" EXIT
+		trap "touch go; wait; ipcrm --all=shm; ipcrm --all=sem; rm -rf $PWD /dev/shm/sem.lock" EXIT
 		export waits="until [ -e go ]; do sleep 0.02; done"
 		await() { until grep -qs "$1" "$2"; do sleep 0.02; done; }
 		eval "$0"' "$(cat)" 2>&1 </dev/null
