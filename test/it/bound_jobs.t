@@ -91,7 +91,9 @@ try "the checkpoint of a bound job that shared nothing is restored" old_checkpoi
 
 # ---------------------------------------------------------------- System V IPC
 
-on_exit 'lab sh -u alice n1 ipcrm -a'
+# ipcrm -a would also empty /dev/shm, and fail at a directory there.
+remove_ipc() { lab sh -u alice n1 sh -ec 'ipcrm --all=shm; ipcrm --all=sem; ipcrm --all=msg'; }
+on_exit remove_ipc
 segments() { lab sh -u alice n1 "$@" sh -c 'ipcs -m | grep -c alice' || true; }
 
 shares_ipc() {
@@ -100,7 +102,7 @@ shares_ipc() {
 	assert_eq "$(segments mosix-run -h --own-ipc)" 0
 	assert_eq "$(segments mosix-run -h --checkpoint-every 1h)" 0
 	assert_eq "$(segments mosix-run -n n1)" 0
-	lab sh -u alice n1 ipcrm -a
+	remove_ipc
 }
 try "a bound job shares the System V IPC of its home, unless it is to be saved" shares_ipc
 
@@ -130,7 +132,7 @@ saved_with_ipc() {
 	stop_job
 	assert_match "$(here mosixctl checkpoint --verify saved | tr -s '\n ' ' ')" 'does not hold the System V'
 	assert_eq "$(restore_and_count)" 1 "objects of home that the restored job sees"
-	here ipcrm -a
+	remove_ipc
 	start_with_ipc "$attach; c.semget(0, 1, 0o600)" --own-ipc
 	wait_for 20 here mosixctl checkpoint "$job" saved
 	stop_job
