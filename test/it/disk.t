@@ -203,7 +203,7 @@ no_space_for_jobs() {
 		# shellcheck disable=SC2046
 		lab sh -u alice n1 $([ $n = 0 ] || echo mosix-run -n $n) python3 -c "$writer" >"$test_tmp/out.$n" 2>&1
 		grep -q ENOSPC "$test_tmp/out.$n"
-		cmp "$test_tmp/out.0" "$test_tmp/out.$n"
+		diff "$test_tmp/out.0" "$test_tmp/out.$n"
 	done
 }
 step "a job whose own disk is full sees ENOSPC, wherever it runs" no_space_for_jobs
