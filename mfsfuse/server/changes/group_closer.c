@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs mosix-closer; see group_closer.h. A message names a group, and brings or ends its copy. */
+/*
+ * Runs mosix-closer; see group_closer.h. Each message names a group. The process keeps the
+ * descriptor that comes with it, and closes any that it had under that name.
+ */
 #include "mfsfuse/server/changes/group_closer.h"
 
 #include <errno.h>

@@ -13,9 +13,9 @@
 
 /* Call this once, before the first gate and group. Returns 0 or a negative errno. */
 int group_closer_start(void);
-/* Gives the process a copy of the descriptor *@fan. Its address names it from now on. */
+/* Gives mosix-closer a copy of *@fan. The pointer identifies that copy, so it must not change. */
 void group_closer_add(const int *fan);
-/* Closes *@fan, which may be -1, and then that copy. */
+/* Closes *@fan, which may be -1, and tells mosix-closer to close its copy. */
 void group_closer_close(int *fan);
 
 #endif
