@@ -19,6 +19,8 @@
 
 #define TOP CONF_RUN "/disk-marks"
 #define NODES (UINT16_MAX + 1)
+#define PREPARED_LISTS_MAX 256 /* a map may name far more nodes than anybody uses */
+#define PREPARED_KEYS 512
 #define MARKS_PER_DISK 4 /* Lustre and overlayfs use some of the upper bits, but only a few */
 
 static const uint32_t blocks[] = {1 << 13, 1 << 14, 1 << 18, 1 << 19, 1 << 20, 1 << 21, 1 << 22};
@@ -38,8 +40,23 @@ static int open_list(uint32_t node, int flags)
 {
 	char path[sizeof(TOP) + 12];
 
+	if (flags & O_CREAT)
+		(void)mkdir(TOP, 0700);
 	snprintf(path, sizeof(path), TOP "/%u", node);
 	return open(path, flags | O_CLOEXEC, 0600);
+}
+
+void disk_marks_prepare(uint32_t node)
+{
+	static atomic_uint count;
+	_cleanup_fd_ int fd = -1;
+
+	if (count++ >= PREPARED_LISTS_MAX)
+		return;
+	fd = open_list(node, O_WRONLY | O_CREAT);
+	if (fd >= 0)
+		(void)fallocate(fd, FALLOC_FL_KEEP_SIZE, 0,
+				PREPARED_KEYS * sizeof(struct disk_mark));
 }
 
 size_t disk_marks_read(uint32_t node, struct disk_mark ret[DISK_MARKS_MAX])
@@ -83,7 +100,6 @@ static void append(uint32_t node, struct known *k, struct disk_mark disk)
 
 	if (k->count == DISK_MARKS_MAX)
 		return;
-	(void)mkdir(TOP, 0700);
 	fd = open_list(node, O_WRONLY | O_CREAT | O_APPEND);
 	if (fd < 0 || write(fd, &disk, sizeof(disk)) != sizeof(disk))
 		return;

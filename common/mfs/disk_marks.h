@@ -34,6 +34,11 @@ struct disk_mark {
 };
 
 /*
+ * Reserves room for the first keys of @node. Without it, the files that a job first sees while /run
+ * is full get no key, and the caches keep them so. Call this once for each node.
+ */
+void disk_marks_prepare(uint32_t node);
+/*
  * Publishes a key for a file of @node that lies on @device and has @mark. Returns the block size
  * that the file must have. Any thread may call this.
  */

@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/mfs/disk_marks.h"
 #include "common/net/cluster_key.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
@@ -156,6 +157,8 @@ static struct peer *peer_get(uint32_t number)
 	pthread_rwlock_unlock(&lock);
 	if (p != new)
 		free(new); /* another thread was faster */
+	else
+		disk_marks_prepare(number);
 	return p;
 }
 
