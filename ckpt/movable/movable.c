@@ -118,12 +118,10 @@ static int check_holdings(struct look *l)
 /* Its relatives may open that pipe at any moment, and would not find it on another node. */
 static void check_family_pipe(struct look *l)
 {
-	if (!look_wants_any(l, RESOURCE_FAMILY_PIPE, RESOURCE_FAMILY_WORK) || l->result->count ||
-	    !l->job->is_automatic_child || !l->job->is_at_home ||
-	    !shared_files_has_named_pipe(l->snapshot))
-		return;
-	look_report(l, RESOURCE_FAMILY_PIPE, NULL, NULL);
-	look_report(l, RESOURCE_FAMILY_WORK, NULL, NULL);
+	if (look_wants(l, RESOURCE_FAMILY_PIPE) && !l->result->count &&
+	    l->job->is_automatic_child && l->job->is_at_home &&
+	    shared_files_has_named_pipe(l->snapshot))
+		look_report(l, RESOURCE_FAMILY_PIPE, NULL, NULL);
 }
 
 static int check_job(struct look *l)

@@ -40,7 +40,6 @@ enum resource {
 	RESOURCE_UPDATED_FILE,
 	RESOURCE_SHARED_FILE,
 	RESOURCE_FAMILY_PIPE,
-	RESOURCE_FAMILY_WORK,
 	RESOURCE_HOME_FILE,
 	RESOURCE_HOME_OBJECT,
 	RESOURCE_HOME_SEMAPHORE,
@@ -137,7 +136,6 @@ enum resource {
 #define MOVABLE_JOB_CONTROL                                                                       \
 	"runs on a terminal that the job has made, and loses /dev/tty and job control in a move " \
 	"or restore. Ctrl-C may then miss its commands, and background ones may take input"
-#define MOVABLE_BUSY_FAMILY "the process is busy with its family"
 
 /* Returns flags of enum resource_verdict; 0 if the resource is no obstacle. */
 unsigned int resource_verdicts(enum resource kind, enum purpose purpose);

@@ -127,7 +127,7 @@ static void find_frozen_moment(const struct job_copy *c, const struct movable_jo
 		m->kind = MOMENT_BAD;
 	if (job->purpose == PURPOSE_SPLIT && !borrowed_is_as_planned(c)) {
 		m->kind = MOMENT_BAD;
-		err_set(&m->why, 0, MOVABLE_BUSY_FAMILY);
+		err_set(&m->why, 0, "the process is busy with its family");
 	}
 }
 
