@@ -6,6 +6,7 @@
 #include "mfsfuse/server/changes/group_closer.h"
 
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/log.h"
 #include "common/system/child.h"
 
 #define NAME "mosix-closer"
@@ -78,11 +80,20 @@ int group_closer_start(void)
 	return 0;
 }
 
+static void report_loss(void)
+{
+	static atomic_flag is_reported = ATOMIC_FLAG_INIT;
+
+	if (closer >= 0 && !atomic_flag_test_and_set(&is_reported))
+		log_err(NAME " has ended, so mosix-mfsd may hang when it is killed or upgraded");
+}
+
 void group_closer_add(const int *fan)
 {
 	const uintptr_t name = (uintptr_t)fan;
 
-	(void)unix_send_fd(closer, &name, sizeof(name), *fan, 0);
+	if (unix_send_fd(closer, &name, sizeof(name), *fan, 0) == -EPIPE)
+		report_loss();
 }
 
 void group_closer_close(int *fan)
@@ -90,5 +101,6 @@ void group_closer_close(int *fan)
 	const uintptr_t name = (uintptr_t)fan;
 
 	*fan = fd_close(*fan);
-	(void)TEMP_FAILURE_RETRY(send(closer, &name, sizeof(name), MSG_NOSIGNAL));
+	if (TEMP_FAILURE_RETRY(send(closer, &name, sizeof(name), MSG_NOSIGNAL)) < 0)
+		report_loss();
 }
