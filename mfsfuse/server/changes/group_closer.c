@@ -6,6 +6,7 @@
 #include "mfsfuse/server/changes/group_closer.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@
 
 #define NAME "mosix-closer"
 #define GROUPS_MAX 4096
+#define BACKLOG_BYTES (32 << 20) /* about 80,000 messages */
 
 static int closer = -1;
 
@@ -34,7 +36,7 @@ static _Noreturn void keep_groups(int sk)
 	uintptr_t name;
 	int fan;
 
-	/* "kill $(pidof mosix-mfsd)" must spare us. */
+	/* "kill -KILL $(pidof mosix-mfsd)" must spare us. */
 	snprintf(program_invocation_name, title_size, "%-*s", (int)title_size, NAME);
 	while (unix_receive_fd(sk, &name, sizeof(name), &fan, 0) == sizeof(name)) {
 		for (i = 0; i < count && groups[i].name != name;)
@@ -65,8 +67,11 @@ int group_closer_start(void)
 		return -errno;
 	ours = ends[0];
 	theirs = setup.keep[0] = ends[1];
+	/* Messages pile up while a close waits, and their sender may hold a lock of the gate. */
+	(void)setsockopt(ours, SOL_SOCKET, SO_SNDBUFFORCE, &(int){BACKLOG_BYTES}, sizeof(int));
 	pid = child_fork(&setup, NULL);
 	if (pid == 0) {
+		signal(SIGTERM, SIG_IGN); /* a shutdown sends it to both processes */
 		pid = fork();
 		if (pid == 0)
 			keep_groups(theirs);

@@ -16,7 +16,7 @@
 #define PATIENCE_MS 30000
 #define UNSUPPORTED 77
 
-enum way { GATE_FIRST, GATE_LAST, QUEUE_FREED };
+enum way { GATE_FIRST, GATE_LAST, QUEUE_FREED, SHUTDOWN };
 
 /* Exits while the gate holds an open, which begins when @go is closed. */
 static _Noreturn void serve(const char *path, enum way way, int go)
@@ -25,8 +25,12 @@ static _Noreturn void serve(const char *path, enum way way, int go)
 	struct change_queue *queue;
 	struct gate gate = {0};
 
-	if (group_closer_start() < 0)
+	if (setpgid(0, 0) < 0 || group_closer_start() < 0)
 		_exit(1);
+	if (way == SHUTDOWN) {
+		signal(SIGTERM, SIG_IGN);
+		kill(0, SIGTERM);
+	}
 	if (way != GATE_LAST)
 		gate_start_closed(&gate);
 	queue = change_queue_new(0);
@@ -96,12 +100,18 @@ static void test_queue_is_freed_first(void **state)
 	check_exit(QUEUE_FREED);
 }
 
+static void test_shutdown_spares_the_closer(void **state)
+{
+	check_exit(SHUTDOWN);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_gate_has_the_lower_descriptor),
 		cmocka_unit_test(test_gate_has_the_higher_descriptor),
 		cmocka_unit_test(test_queue_is_freed_first),
+		cmocka_unit_test(test_shutdown_spares_the_closer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
