@@ -162,8 +162,11 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 		j->signals.seq = m->seq + j->signals.count;
 		return 0;
 	}
-	/* No journal write is needed: the copy ignores a signal that the next daemon repeats. */
 	drop_signals(j, (unsigned int)(m->seq - first + 1));
+	/* This copy ignores a signal that the next daemon repeats, but a recovered one would not.
+	 */
+	if (j->spec->recover)
+		(void)job_write_record(j);
 	return 0;
 }
 

@@ -152,6 +152,24 @@ try "a job is recovered when its node is cut off" recovered "lab net n2 cut" "la
 try "a job is recovered when its node dies during a move" recovered dies_while_moving "lab start n2"
 try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
 
+signal_before_checkpoint() {
+	wait_for 30 no_link_down
+	new_directory
+	# shellcheck disable=SC2016
+	job=$(here mosix-run -d -n n1 --recover --checkpoint-every 1h --checkpoint-file saved bash -c '
+		trap "n=\$((n + 1)); : >got" RTMIN; : >ready; until [ -e go ]; do sleep 0.05; done; exit $n')
+	wait_for 10 here test -e ready
+	here mosixctl kill -RTMIN "$job"
+	wait_for 10 here test -e got
+	here mosixctl checkpoint "$job" saved
+	power_cut_at_home
+	wait_for 60 is_recovered
+	job_move bash n2 # a repeated signal has come by then
+	here touch go
+	assert_status 1 here mosixctl wait "$job"
+}
+try "... and does not get a signal again that it had before its checkpoint" signal_before_checkpoint
+
 waits_for_disk() { assert_match "$(here mosixctl explain "$job" 2>&1)" 'Its recovery waits until n1 can write to'; }
 takes_records() { lab sh n1 umount -l /var/lib/mosix/jobs; }
 lose_without_records() {
