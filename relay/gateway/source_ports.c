@@ -8,17 +8,19 @@
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <sys/param.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 
 #include "common/cleanup.h"
-#include "common/clock.h"
+#include "common/fd.h"
 #include "common/net/flow.h"
 #include "common/net/interface.h"
 #include "common/net/published_port.h"
+#include "common/system/sock_diag.h"
 #include "relay/gateway/gateway.h"
 
 #define PORTS 65536u
-/* The time for each list of sockets: a user with very many must not stall the gateway. */
-#define LIST_MS 2000
 #define SET_MAX 1000 /* Linux fills a set of ports in quadratic time */
 #define TCP_OR_UDP "meta l4proto { tcp, udp } "
 
@@ -26,23 +28,26 @@ struct port_range {
 	unsigned int first, count;
 };
 
-/* Closes the ports of the sockets in @file that are in @state, which all wait for anybody. */
-static void close_server_ports(bool closed[PORTS], const char *file, unsigned int state)
+static int close_port(void *closed, const struct sock_diag_report *report)
 {
-	_cleanup_file_ FILE *f = fopen(file, "re");
-	const int64_t deadline = clock_ms() + LIST_MS;
-	unsigned int port, found;
-	char line[512];
+	const struct inet_diag_msg *m = report->head;
 
-	while (f && clock_ms() < deadline && fgets(line, sizeof(line), f)) {
-		/* NOLINTNEXTLINE(cert-err34-c): the kernel wrote these numbers */
-		if (sscanf(line, "%*u: %*[0-9A-F]:%4x %*s %x", &port, &found) != 2)
-			continue;
-		if (found == state)
-			closed[port % PORTS] = true;
-		else if (state == TCP_LISTEN)
-			break; /* the listeners come first */
-	}
+	((bool *)closed)[ntohs(m->id.idiag_sport)] = true;
+	return 0;
+}
+
+/* Closes the ports of the sockets that wait for anybody. A UDP socket without a peer is "closed".
+ */
+static void close_server_ports(bool closed[PORTS], uint8_t family, bool tcp)
+{
+	const struct inet_diag_req_v2 q = {.sdiag_family = family,
+					   .sdiag_protocol = tcp ? IPPROTO_TCP : IPPROTO_UDP,
+					   .idiag_states = 1u << (tcp ? TCP_LISTEN : TCP_CLOSE)};
+	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), close_port, closed};
+	_cleanup_fd_ int diag = sock_diag_open(0);
+
+	if (diag >= 0)
+		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
 }
 
 static unsigned int first_unprivileged_port(void)
@@ -59,10 +64,10 @@ static void find_closed_ports(bool closed[PORTS], const Mosix__GatewayConfig *m,
 		closed[port] = port < unprivileged;
 	for (size_t i = 0; i < m->n_ports; i++)
 		closed[m->ports[i]->port->host_port % PORTS] = true;
-	close_server_ports(closed, "/proc/net/tcp", TCP_LISTEN);
-	close_server_ports(closed, "/proc/net/tcp6", TCP_LISTEN);
-	close_server_ports(closed, "/proc/net/udp", TCP_CLOSE);
-	close_server_ports(closed, "/proc/net/udp6", TCP_CLOSE);
+	close_server_ports(closed, AF_INET, true);
+	close_server_ports(closed, AF_INET6, true);
+	close_server_ports(closed, AF_INET, false);
+	close_server_ports(closed, AF_INET6, false);
 }
 
 /* Defines $open_ports as the longest range without a closed port. */

@@ -140,15 +140,16 @@ ports_of_others() {
 step "a job sends from a free port of home or one that it publishes, but not from another server's" ports_of_others
 
 many_closed_ports() {
-	local port
+	local port last=12500
+	! campaign || last=60000
 	mock n4 mirror "$netprobe" mirror 7002
-	mock n1 ports "$netprobe" occupy 10000 12500
-	for port in 10000 11500 12500; do
+	mock n1 ports "$netprobe" occupy 10000 $last
+	for port in 10000 11500 $last; do
 		all_seen high job_of alice n2 -p 7007:80 "$netprobe" seen $port "${far_mirrors[@]}"
 	done
 	all_seen kept job_of alice n2 -p 7007:80 "$netprobe" seen 7008 "${far_mirrors[@]}"
 }
-step "the ports of 2,500 servers are closed too, although they need several rules" many_closed_ports
+step "the ports of thousands of servers are closed too, although they need several rules" many_closed_ports
 
 # relay/gateway/rules.c says why.
 no_sets_of_ranges() {
