@@ -35,6 +35,8 @@ void engine_mounts_to_message(const struct engine_mount *m, size_t n, Worker__Mo
 		to[i].of_home = m[i].of_home;
 		to[i].has_read_only = m[i].access != ENGINE_ACCESS_AS_DUMPED;
 		to[i].read_only = m[i].access == ENGINE_ACCESS_READ;
+		to[i].has_no_exec = to[i].no_exec = m[i].no_exec;
+		to[i].has_no_symlinks = to[i].no_symlinks = m[i].no_symlinks;
 		list[i] = &to[i];
 	}
 }

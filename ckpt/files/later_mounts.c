@@ -64,9 +64,16 @@ static bool has_equal(const struct mount_table *table, const struct mountinfo *m
 	return false;
 }
 
+/* Administrators hide a file by binding /dev/null over it. The job cannot open the device. */
+static bool may_be_device(const struct mountinfo *m)
+{
+	return !strcmp(m->type, "devtmpfs") && m->root[1];
+}
+
 static bool is_missing(const struct mount_table *job, const struct mountinfo *of_home)
 {
-	return mount_point_is_valid(of_home->point) && mount_type_has_user_files(of_home->type) &&
+	return mount_point_is_valid(of_home->point) &&
+	       (mount_type_has_user_files(of_home->type) || may_be_device(of_home)) &&
 	       strcmp(of_home->type, MOUNT_TYPE_MFS) != 0 && !has_equal(job, of_home, true);
 }
 
@@ -112,15 +119,29 @@ static int open_in(int ns, const char *path)
 		       : open_resolved(AT_FDCWD, path, O_PATH, RESOLVE_NO_SYMLINKS);
 }
 
-/* Asks for no attribute, because a user's FUSE mount gives them to none but that user. */
-static bool is_directory_of(int dir, const char *name, const struct mountinfo *m)
+/*
+ * Returns the type of @name if it is on the mount @m, and else 0. Asks for no attribute, because a
+ * user's FUSE mount gives them to none but that user.
+ */
+static mode_t find_type(int dir, const char *name, const struct mountinfo *m)
 {
 	const int flags =
 		AT_EMPTY_PATH | AT_NO_AUTOMOUNT | AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC;
 	struct statx st;
 
-	return statx(dir, name, flags, 0, &st) == 0 && st.stx_mnt_id == m->id &&
-	       (!(st.stx_mask & STATX_TYPE) || S_ISDIR(st.stx_mode));
+	if (statx(dir, name, flags, 0, &st) < 0 || st.stx_mnt_id != m->id)
+		return 0;
+	return st.stx_mask & STATX_TYPE ? st.stx_mode & S_IFMT : S_IFDIR;
+}
+
+/* A file that the container has bound stays, because it may be the job's own resolv.conf. */
+static bool is_wanted(const struct update *u, const struct mountinfo *m, mode_t type)
+{
+	const struct mountinfo *own = mount_table_at(&u->of_job, m->point);
+
+	if (type == S_IFDIR)
+		return !may_be_device(m);
+	return type && (!own || own->shared || may_be_device(m));
 }
 
 static int set_attributes(const struct update *u, int tree, uint64_t propagation)
@@ -142,7 +163,7 @@ static int add_mount(const struct update *u, const struct mountinfo *m)
 	const unsigned int depth = is_automounter(m) ? AT_RECURSIVE : 0;
 	_cleanup_fd_ int source = open_in(u->job->home_ns, m->point), tree = -1, target = -1;
 
-	if (source < 0 || !is_directory_of(source, "", m))
+	if (source < 0 || !is_wanted(u, m, find_type(source, "", m)))
 		return 0;
 	tree = open_tree(source, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | depth);
 	if (tree < 0 || set_attributes(u, tree, is_automounter(m) ? MS_SLAVE : MS_PRIVATE) < 0 ||
@@ -179,7 +200,7 @@ static void remove_mount(const struct update *u, const struct mountinfo *m)
 	_cleanup_free_ char *parent = strndup(m->point, (size_t)(name - m->point));
 	_cleanup_fd_ int dir = parent ? open_in(u->job->ns, parent) : -1;
 
-	if (dir >= 0 && is_directory_of(dir, name, m) && fchdir(dir) == 0)
+	if (dir >= 0 && find_type(dir, name, m) && fchdir(dir) == 0)
 		(void)umount2(name, UMOUNT_NOFOLLOW);
 }
 

@@ -11,23 +11,46 @@
 #include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <linux/openat2.h>
 
+#include "ckpt/worker.pb-c.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
-static int clear_nosymfollow(void *ns)
-{
-	struct mount_attr attr = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
+struct job_mounts {
+	int ns;
+	Worker__Mount *const *list;
+	size_t count;
+};
 
-	if (setns(*(const int *)ns, CLONE_NEWNS) < 0 ||
-	    mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &attr, sizeof(attr)) < 0)
-		return errno;
-	return 0;
+int symlinks_forbid(const char *point)
+{
+	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOSYMFOLLOW};
+	_cleanup_fd_ int fd = open_resolved(AT_FDCWD, point + 1, O_PATH, RESOLVE_NO_SYMLINKS);
+
+	if (fd < 0)
+		return fd;
+	return mount_setattr(fd, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0 ? -errno : 0;
 }
 
-int symlinks_follow(pid_t init)
+static int clear_nosymfollow(void *arg)
+{
+	struct mount_attr attr = {.attr_clr = MOUNT_ATTR_NOSYMFOLLOW};
+	const struct job_mounts *m = arg;
+	int r = 0;
+
+	if (setns(m->ns, CLONE_NEWNS) < 0 ||
+	    mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &attr, sizeof(attr)) < 0)
+		return errno;
+	for (size_t i = 0; r == 0 && i < m->count; i++)
+		if (m->list[i]->no_symlinks)
+			r = symlinks_forbid(m->list[i]->mountpoint);
+	return -r;
+}
+
+int symlinks_follow(pid_t init, Worker__Mount *const *mounts, size_t count)
 {
 	_cleanup_fd_ int ns = open(proc_path(init, "ns/mnt").s, O_RDONLY | O_CLOEXEC);
 	int status;
@@ -35,7 +58,7 @@ int symlinks_follow(pid_t init)
 
 	if (ns < 0)
 		return -errno;
-	pid = child_vfork(clear_nosymfollow, &ns);
+	pid = child_vfork(clear_nosymfollow, &(struct job_mounts){ns, mounts, count});
 	status = pid < 0 ? pid : child_wait(pid);
 	if (status < 0)
 		return status;

@@ -9,7 +9,14 @@
 
 #include <sys/types.h>
 
-/* Enables symbolic links in the mount namespace of process @init. Returns 0 or a negative errno. */
-int symlinks_follow(pid_t init);
+struct Worker__Mount;
+
+/*
+ * Enables symbolic links in the mount namespace of process @init, except on the @mounts that have
+ * no_symlinks. Returns 0 or a negative errno.
+ */
+int symlinks_follow(pid_t init, struct Worker__Mount *const *mounts, size_t count);
+/* Disables them again on the mount at @point below the working directory. Returns the same. */
+int symlinks_forbid(const char *point);
 
 #endif

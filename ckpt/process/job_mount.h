@@ -22,6 +22,7 @@ struct engine_mount {
 	const char *source;     /* destination: path in the guest's mount namespace */
 	bool of_home;           /* it holds the home node's own files at both ends */
 	enum engine_access access;
+	bool no_exec, no_symlinks; /* home's mount has noexec or nosymfollow */
 };
 
 #endif

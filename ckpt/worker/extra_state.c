@@ -229,7 +229,7 @@ static int restore_terminals(struct destination *d)
 
 static int follow_symlinks(struct destination *d)
 {
-	return symlinks_follow(d->init);
+	return symlinks_follow(d->init, d->cmd->mounts, d->cmd->n_mounts);
 }
 
 static int save_remote_locks(const struct saving *v)

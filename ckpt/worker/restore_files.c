@@ -123,9 +123,13 @@ static int adapt_mount(ProtobufCMessage *m, void *arg)
 	for (size_t i = 0; mount->mountpoint && i < c->n_mounts; i++) {
 		const Worker__Mount *here = c->mounts[i];
 
-		if (here->has_read_only && !strcmp(here->mountpoint, mount->mountpoint))
+		if (strcmp(here->mountpoint, mount->mountpoint) != 0)
+			continue;
+		if (here->has_read_only)
 			mount->flags = here->read_only ? dumped | MS_RDONLY
 						       : dumped & ~(uint32_t)MS_RDONLY;
+		if (here->no_exec)
+			mount->flags |= MS_NOEXEC;
 	}
 	return mount->flags != dumped || was_deleted;
 }

@@ -29,6 +29,7 @@
 #include "common/system/mount_attributes.h"
 #include "common/system/mountinfo.h"
 #include "common/word_list.h"
+#include "proto/mosix.pb-c.h"
 
 #define CONTAINER_DIR CONF_JOB_DIR "/copy"
 
@@ -60,8 +61,10 @@ static int container_add(struct container *c, const char *key, const char *point
 	if (ARRAY_RESERVE(c->mounts, ARRAY_NO_CAPACITY, c->mount_count + 1) < 0)
 		return -ENOMEM;
 	m = &c->mounts[c->mount_count++];
-	*m = (struct engine_mount){strdup(key), strdup(point), strdup(source), of_home,
-				   ENGINE_ACCESS_AS_DUMPED};
+	*m = (struct engine_mount){.key = strdup(key),
+				   .mountpoint = strdup(point),
+				   .source = strdup(source),
+				   .of_home = of_home};
 	return m->key && m->mountpoint && m->source ? 0 : -ENOMEM;
 }
 
@@ -548,6 +551,23 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	return r < 0 || !t->shares_shm ? r : share_shm(c, t, e);
 }
 
+/* /mfs cannot refuse to map a file for execution, so the mount must. */
+static int apply_rule(struct container *c, const Mosix__MountRule *rule, struct err *e)
+{
+	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOEXEC};
+
+	for (struct engine_mount *m = c->mounts; m < c->mounts + c->mount_count; m++) {
+		if (!m->of_home || !rule->point || strcmp(m->mountpoint, rule->point) != 0)
+			continue;
+		m->no_exec = rule->no_exec;
+		m->no_symlinks = rule->no_symlinks;
+		if (m->no_exec && mount_setattr(AT_FDCWD, m->source, 0, &attr, sizeof(attr)) < 0)
+			return err_sys(e, -errno, "cannot set noexec on the job's %s",
+				       m->mountpoint);
+	}
+	return 0;
+}
+
 /* Detaches all mounts and frees the container. Processes that still use the mounts keep them. */
 static void container_done(struct container *c)
 {
@@ -580,6 +600,8 @@ int container_build(struct container *ret, const struct container_trees *t, stru
 		return err_sys(e, -ENOMEM, "cannot build the job's container");
 	c.dir = steal_ptr(dir);
 	r = build_mounts(&c, t, e);
+	for (size_t i = 0; r >= 0 && i < t->rule_count; i++)
+		r = apply_rule(&c, t->rules[i], e);
 	if (r >= 0 && t->resolver)
 		r = build_resolver(&c, t, e);
 	if (r < 0) {

@@ -30,6 +30,7 @@
 #include "job/init/entry.h"
 #include "job/init/init.h"
 
+struct Mosix__MountRule;
 struct Mosix__Scheduling;
 struct ready_init;
 
@@ -108,6 +109,8 @@ struct container_trees {
 	const char *const *read_only;
 	/* The home_mounts whose files this node has mounted itself, by NFS; or NULL. */
 	const char *const *own;
+	struct Mosix__MountRule *const *rules; /* mount_rules */
+	size_t rule_count;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
 	bool bound_to_home; /* the job gets this node's /dev, and shares as below */

@@ -16,6 +16,8 @@
 #include "common/files/mount_point.h"
 #include "job/container/visible_mounts.h"
 
+static struct mount_table home_table;
+
 static int compare_points(const void *a, const void *b)
 {
 	return strcmp(*(char *const *)a, *(char *const *)b);
@@ -88,19 +90,30 @@ int mounts_parse(struct mounts *ret, struct mounts *ret_mfs, const char *mountin
 
 int mounts_home(struct mounts *ret, struct mounts *ret_mfs)
 {
-	static struct mount_table table;
 	static int watch = -1;
 	int r;
 
 	/* Only a walk shows that a directory above a mount has been renamed. */
-	if (!mountinfo_has_changed(&watch) && table.count && visible_mounts_has_all(&table))
-		return select_mounts(ret, ret_mfs, &table, NULL);
-	mount_table_done(&table);
-	r = mount_table_read(&table, 0);
+	if (!mountinfo_has_changed(&watch) && home_table.count &&
+	    visible_mounts_has_all(&home_table))
+		return select_mounts(ret, ret_mfs, &home_table, NULL);
+	mount_table_done(&home_table);
+	r = mount_table_read(&home_table, 0);
 	if (r < 0)
 		return r;
-	visible_mounts_refresh(&table);
-	return select_mounts(ret, ret_mfs, &table, visible_mounts_has);
+	visible_mounts_refresh(&home_table);
+	return select_mounts(ret, ret_mfs, &home_table, visible_mounts_has);
+}
+
+const struct mountinfo *mounts_home_at(const char *point)
+{
+	const struct mountinfo *end = home_table.lines + home_table.count;
+	const struct mountinfo *top = mount_table_at(&home_table, point);
+
+	for (const struct mountinfo *m = top; m && m < end && !strcmp(m->point, point); m++)
+		if (m->parent == top->id)
+			top = m;
+	return top;
 }
 
 int mounts_add_tree(struct mounts *home, struct mounts *same, const char *tree)

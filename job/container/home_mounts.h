@@ -31,6 +31,8 @@ typedef bool mounts_visible_fn(const struct mount_table *table, const struct mou
  * -ENOSPC if there are more than MOUNTS_MAX. Waits for no file server (visible_mounts.h).
  */
 int mounts_home(struct mounts *ret, struct mounts *ret_mfs);
+/* Returns the topmost mount at @point, as the last mounts_home() has seen it, or NULL. */
+const struct mountinfo *mounts_home_at(const char *point);
 /*
  * Like mounts_home(), but parses a text in the format of /proc/PID/mountinfo. @visible returns
  * false if a later mount hides @m; if it is NULL, all mounts are visible.

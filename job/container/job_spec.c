@@ -121,6 +121,8 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.home_mounts = spec->home_mounts;
 	s.n_same_trees = spec->n_same_trees;
 	s.same_trees = spec->same_trees;
+	s.n_mount_rules = spec->n_mount_rules;
+	s.mount_rules = spec->mount_rules;
 	s.n_mfs_mounts = spec->n_mfs_mounts;
 	s.mfs_mounts = spec->mfs_mounts;
 	s.has_uid = s.has_shares_run = s.has_automatic = s.has_sealed_trees = true;

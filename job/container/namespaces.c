@@ -20,6 +20,7 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
+#include "ckpt/files/symlinks.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -99,6 +100,11 @@ static int assemble(const struct container *c, uint32_t *ret_step)
 	}
 	if (mount_setattr(AT_FDCWD, ".", AT_RECURSIVE, &follow, sizeof(follow)) < 0)
 		return step_failed(ret_step, STEP_ROOT);
+	for (size_t i = 0; i < c->mount_count; i++) {
+		errno = c->mounts[i].no_symlinks ? -symlinks_forbid(c->mounts[i].mountpoint) : 0;
+		if (errno)
+			return step_failed(ret_step, STEP_MOUNT + (uint32_t)i);
+	}
 	return 0;
 }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the file systems that home mounts after a job has started. it/machines has the steps with a real automounter.
-# everyday: a job sees what its home mounts later, moves with files open there, and lets go after an unmount
+# everyday: a job sees what its home mounts later, moves with files open there, and lets go after an unmount; it obeys restrictions
 # campaign: replaced and restricted mounts, checkpoints and watches
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -85,6 +85,40 @@ replaced() {
 	shell_end
 }
 ! campaign || try "a file system that replaces one of the job's start appears too" replaced
+
+restrictions() {
+	local n says="python3 -c 'import ctypes; ctypes.CDLL(\"$top/rules/libz.so\")' 2>&1 | grep -o 'failed to map'
+		cat $top/rules/link 2>&1 | grep -o 'Too many levels'"
+	mount_at rules
+	lab sh n1 sh -ec "cp -L /usr/lib/*/libz.so.1 $top/rules/libz.so; ln -s name $top/rules/link
+		mount -o remount,bind,noexec,nosymfollow $top/rules"
+	shell_start rules -n n2
+	for n in n1 n2 ''; do
+		assert_eq "$(in_job "$says")" $'failed to map\nToo many levels'
+		[ -z "$n" ] || job_move rules "$n"
+	done
+	shell_end
+	assert_eq "$(lab sh -u alice n1 mosix-run -n n1 sh -c "$says")" $'failed to map\nToo many levels'
+	lab sh n1 umount -l $top/rules
+}
+try "noexec and nosymfollow hold on every node, and after moves" restrictions
+
+covered_files() {
+	lab sh n1 sh -ec "mkdir -p $top/covered; cd $top/covered; echo secret >early; cp early late; echo cover >cover
+		mount --bind /dev/null early"
+	shell_start covered -n n1
+	assert_eq "$(in_job "cat $top/covered/early 2>/dev/null")" ""
+	lab sh n1 mount --bind $top/covered/cover $top/covered/late
+	wait_for 10 job_says "cat $top/covered/late" cover
+	for n in n2 n1; do
+		job_move covered $n
+		assert_eq "$(in_job "cat $top/covered/early $top/covered/late 2>/dev/null")" cover
+	done
+	lab sh n1 umount -l $top/covered/late $top/covered/early
+	wait_for 10 job_says "cat $top/covered/late" secret
+	shell_end
+}
+try "a job reads no file that a mount covers" covered_files
 
 # As with Docker's mounts in /var/lib/docker. The open file shows that a mount of the job's start does not pass for a
 # later one because of its source.

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -15,6 +16,7 @@
 #include <termios.h>
 
 #include "ckpt/process/own_shm.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -266,6 +268,33 @@ static int offer_nfs_mounts(struct mosixd *d, Mosix__JobSpec *s, const struct mo
 	return r;
 }
 
+static bool add_mount_rule(Mosix__JobSpec *s, const char *point)
+{
+	const struct mountinfo *m = mounts_home_at(point);
+	Mosix__MountRule rule = MOSIX__MOUNT_RULE__INIT;
+
+	rule.point = (char *)point;
+	rule.has_no_exec = rule.no_exec = m && strstr(m->mount_options, "noexec");
+	rule.has_no_symlinks = rule.no_symlinks = m && strstr(m->mount_options, "nosymfollow");
+	return (!rule.no_exec && !rule.no_symlinks) || MSG_APPEND(s, mount_rules, &rule);
+}
+
+static int set_mount_rules(Mosix__JobSpec *s, const struct mounts *home)
+{
+	char own_run[32];
+	const char *const shared[] = {OWN_SHM_USUAL, "/run/lock", own_run};
+	bool is_complete = true;
+
+	while (s->n_mount_rules)
+		msg_free(s->mount_rules[--s->n_mount_rules]);
+	snprintf(own_run, sizeof(own_run), "/run/user/%u", s->uid);
+	for (size_t i = 0; i < ARRAY_SIZE(shared); i++)
+		is_complete &= add_mount_rule(s, shared[i]);
+	for (size_t i = 0; i < home->count; i++)
+		is_complete &= add_mount_rule(s, home->points[i]);
+	return is_complete ? 0 : -ENOMEM;
+}
+
 static int set_mounts(struct mosixd *d, Mosix__JobSpec *s)
 {
 	_cleanup_(mounts_done) struct mounts home = {0}, same = {0}, mfs = {0};
@@ -281,6 +310,8 @@ static int set_mounts(struct mosixd *d, Mosix__JobSpec *s)
 		r = offer_nfs_mounts(d, s, &home);
 	if (r >= 0)
 		r = add_sealed_trees(d, s, &home);
+	if (r >= 0)
+		r = set_mount_rules(s, &home);
 	if (r >= 0)
 		r = set_mount_points(&s->home_mounts, &s->n_home_mounts, &home);
 	return r < 0 ? r : set_mount_points(&s->mfs_mounts, &s->n_mfs_mounts, &mfs);
