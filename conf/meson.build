@@ -19,6 +19,14 @@ endforeach
 install_data('mfs.mount', install_dir: systemd_units)
 meson.add_install_script('install-config', meson.current_source_dir() / 'mosixd.conf',
   get_option('prefix') / get_option('sysconfdir') / 'mosix')
+configure_file(
+  input: 'pam.in',
+  output: 'mosix',
+  configuration: {
+    'rules': import('fs').exists('/etc/pam.d/system-auth') ? 'system-auth' : 'common-account'},
+  install: true,
+  install_dir: get_option('prefix') / get_option('sysconfdir') / 'pam.d',
+)
 install_data('mosix.map.example',
   install_dir: get_option('prefix') / get_option('datadir') / 'doc' / 'mosix')
 

@@ -29,6 +29,7 @@ BuildRequires:  pkgconfig(libprotobuf-c)
 BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(libxxhash)
 BuildRequires:  pkgconfig(libzstd)
+BuildRequires:  pam-devel
 BuildRequires:  pkgconfig(ncursesw)
 BuildRequires:  protobuf-c-compiler
 BuildRequires:  scdoc
@@ -78,7 +79,7 @@ done
 meson install -C build --no-rebuild --destdir %{buildroot}
 # The script postinst copies the configuration to /etc when none is there.
 mv %{buildroot}/etc/mosix/mosixd.conf %{buildroot}%{_datadir}/mosix/
-rmdir %{buildroot}/etc/mosix %{buildroot}/etc
+rmdir %{buildroot}/etc/mosix
 cp -r README.md NEWS.md SECURITY.md ARCHITECTURE.md doc %{buildroot}%{_datadir}/doc/mosix/
 
 %pre -f build/preinst
@@ -98,6 +99,7 @@ systemctl daemon-reload 2>/dev/null || true
 %files
 %license LICENSE
 %doc %{_datadir}/doc/mosix/
+%config(noreplace) /etc/pam.d/mosix
 %{_bindir}/mosix*
 %if "%{_sbindir}" != "%{_bindir}"
 %{_sbindir}/mosixd

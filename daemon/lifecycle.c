@@ -22,6 +22,7 @@
 #include "daemon/api/requests.h"
 #include "daemon/balance/admin_commands.h"
 #include "daemon/balance/balancer.h"
+#include "daemon/base/admission.h"
 #include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/kernel_limits.h"
 #include "daemon/base/replacement.h"
@@ -191,6 +192,7 @@ void mosixd_free(struct mosixd *d)
 	tunnels_free(d);
 	accounts_free(d);
 	jobs_free(d);
+	admission_free();
 	warnings_free();
 	ways_free();
 	queue_free();
@@ -249,6 +251,7 @@ static int reload_config(struct mosixd *d, struct err *e)
 	r = nodes_sync(d);
 	if (r < 0)
 		return err_sys(e, r, "Cannot apply the whole map");
+	admission_reload();
 	mfs_reload(d);
 	network_reload(d);
 	metrics_listen(d);

@@ -341,6 +341,13 @@ restart of the daemon.
 	Set whether jobs leave the node, or come to it, because of load. With *off*, they still
 	leave when memory runs out.
 
+*end-user* [*-jq*] _USER_
+	Kill the user's running, waiting and parked jobs on all nodes, and wait until they are over.
+	No *--on-end* command, retry or recovery follows. _USER_ is a name or a UID. Close the account
+	first, with *usermod -e 1* or by *[users] allow* in *mosixd.conf*(5), or the user can start new
+	jobs. The exit status is 1 if jobs may be left, as on a node that is down; repeat the command
+	when it is back.
+
 # OPTIONS
 
 COMMANDS shows which command takes which option.
@@ -647,6 +654,9 @@ home that go first) and an array _jobs_ (those that it waits for, or the first o
 
 *lock*, *unlock*, *freeze*, *park*, *continue* and *priority* print an array _jobs_ of objects with
 _job_ (as given on the command line), _ok_ and _text_ (the reason for a failure).
+
+*end-user* prints _jobs_ (how many it has killed) and an array _missing_ of the nodes where some may
+be left, with _node_, _name_ and _text_.
 
 *drain*, *bring* and the other node commands print _node_ (null for this node) and _text_. Commands
 that move jobs add:

@@ -91,7 +91,34 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 # [USERS]
 
-These settings limit the combined resource use of each user's jobs on this node, whatever their
+The first two settings say who may have jobs on this node. They apply when a job starts, resumes or
+is recovered, at its home and on its node, and when it moves to a node other than its home. Root is
+always admitted, and an account that has expired never is. A user needs no account on other nodes
+than home. Running jobs go on; *mosixctl end-user* ends them.
+
+A job that waits, is parked or has been lost stays so while its home refuses its user. A job of the
+queue or an *--on-end* command starts without the groups that its user has lost meanwhile. A change
+in /etc/passwd, /etc/shadow or /etc/group applies at once, and any other within a minute or at a
+reload. While the user database does not answer, its last answer applies.
+
+*strict* = *yes* | *no*
+	A new installation has *yes* in its file. Default: *no*. With *yes*:
+
+	- A user needs an account at home, and must pass the *account* rules in /etc/pam.d/mosix on
+	  each node that knows the user. An outdated password does not matter.
+	- A job gets no group of its caller that the database lists without the user. A parked or
+	  lost job waits while it has such a group.
+	- A caller in a sandbox is refused, root too, because its job would be free of the sandbox.
+	  Such a caller has namespaces, a root directory, a system call filter, an AppArmor or
+	  SELinux profile or the flag no_new_privs that mosixd does not have. So has root without all
+	  capabilities. A service that starts jobs must do without these.
+	- A user cannot undo root's *freeze* or *park*, move such a job, or raise a *priority* that root has set.
+
+*allow* = _USER_, *@*_GROUP_, ...
+	Only these users, and the members of these groups, may have jobs here. Give names or numbers.
+	Only its UID matches a user who has no account on this node. Default: everybody.
+
+The other settings limit the combined resource use of each user's jobs on this node, whatever their
 home. Root is exempt. The limits cover the jobs that start or arrive here while at least one limit
 is set, and changed values apply to those jobs immediately after a reload. The limits need the
 *memory*, *pids* and *cpu* controllers of control groups v2. While a limit cannot be set, the node

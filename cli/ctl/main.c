@@ -152,6 +152,11 @@ static const struct subcommand subcommands[] = {
 	 "Sets whether jobs leave the node to balance the load. With 'off', jobs still\n"
 	 "leave when memory runs out.",
 	 NULL},
+	{"end-user", ctl_end_user, "jq", "USER", "kill all jobs of a user, on all nodes",
+	 "Kills the user's running, waiting and parked jobs on all nodes, and waits until\n"
+	 "they are over. Their --on-end commands do not run. The exit status is 1 if a\n"
+	 "node did not answer.",
+	 "usermod -e 1 alice && mosixctl end-user alice"},
 
 	GROUP("Set up"),
 	{"init", ctl_init, "jq1", "", "make this machine the first node",

@@ -26,6 +26,7 @@
 
 #define FILE_SIZE_MAX (1 << 20)
 #define KEYS_MAX 48
+#define USER_SEPARATORS ",; \t"
 
 struct reader {
 	const char *path;
@@ -269,6 +270,32 @@ static int set_same_trees(struct reader *r, const struct key *k, const char *val
 	return 0;
 }
 
+/* People mark a group with "@" as in limits.conf, or with "%" as in sudoers. */
+static int set_allowed_users(struct reader *r, const struct key *k, const char *value)
+{
+	char *to = r->conf.allowed_users;
+
+	if (strlen(value) >= sizeof(r->conf.allowed_users))
+		return conf_fail(r, "%s is longer than %zu bytes: name a group instead, like @lab",
+				 k->name, sizeof(r->conf.allowed_users) - 1);
+	for (const char *p = value; *(p += strspn(p, USER_SEPARATORS));) {
+		const size_t len = strcspn(p, USER_SEPARATORS);
+
+		if (to > r->conf.allowed_users)
+			*to++ = ',';
+		memcpy(to, p, len);
+		if (*to == '%')
+			*to = '@';
+		if ((*to == '@' && len == 1) || strcspn(p, "*!\"'") < len)
+			return conf_fail(r, "%s must list users and groups, like alice, @lab: %s",
+					 k->name, value);
+		to += len;
+		p += len;
+	}
+	*to = '\0';
+	return 0;
+}
+
 static int set_level(struct reader *r, const struct key *k, const char *value)
 {
 	static const struct {
@@ -336,6 +363,8 @@ static const struct key keys[] = {
 	{"guests", "max", U32(guests_max), 0, 1000000, 0},
 	{"guests", "classes", set_classes, 0, 0, 0, 0},
 	{"guests", "owner_first", set_bool, offsetof(struct conf, owner_first), 0, 0, 0},
+	{"users", "strict", set_bool, offsetof(struct conf, strict_users), 0, 0, 0},
+	{"users", "allow", set_allowed_users, 0, 0, 0, 0},
 	{"users", "memory", U32(user_memory), 0, 1u << 30, QUANTITY_MIB},
 	{"users", "processes", U32(user_processes), 0, 1u << 22, 0},
 	{"users", "cpus", U32(user_cpus), 0, 1000000, QUANTITY_PERCENT},

@@ -56,7 +56,9 @@ struct conf {
 	uint16_t port;       /* [node] port */
 	uint32_t guests_max; /* [guests] max: 0 = accept no guests */
 	bool owner_first;    /* [guests] owner_first: guests leave when local users need the node */
-	uint8_t guest_classes; /* [guests] classes: bit c = accept jobs of class c */
+	uint8_t guest_classes;    /* [guests] classes: bit c = accept jobs of class c */
+	bool strict_users;        /* [users] strict: see daemon/base/admission.h */
+	char allowed_users[4096]; /* [users] allow: names and @groups, between commas; "" = all */
 	/* [users]: limits on all jobs of one user on this node together; 0 = no limit */
 	uint32_t user_memory;    /* memory: MiB */
 	uint32_t user_processes; /* processes */

@@ -44,6 +44,7 @@ struct chan {
 
 	struct buf in;
 	int frame_fd;  /* descriptor of the frame that chan_next() returned last */
+	int unread_fd; /* that of a frame which chan_unread() has put back */
 	int read_end;  /* 0, or the negative errno that ended the input */
 	int write_end; /* 0, or the negative errno that ended the output */
 
@@ -137,7 +138,7 @@ int chan_new(struct chan **ret, struct stream *s, uint32_t max_body, size_t max_
 	c->max_body = max_body;
 	c->max_queue = max_queue;
 	c->kept = READ_CHUNK;
-	c->frame_fd = -1;
+	c->frame_fd = c->unread_fd = -1;
 	c->ready = !stream_is_tls(s);
 	c->handshake_events = POLLIN | POLLOUT;
 	*ret = c;
@@ -157,6 +158,7 @@ struct chan *chan_free(struct chan *c)
 		return NULL;
 	drop_output(c);
 	fd_close(c->frame_fd);
+	fd_close(c->unread_fd);
 	buf_replace(&c->in, NULL, 0, 0);
 	stream_free(c->s);
 	free(c);
@@ -306,7 +308,7 @@ int chan_next(struct chan *c, struct chan_frame *ret)
 		return c->read_end;
 	p = c->in.p + c->in.head;
 	if (le_get16(p + 6) & CHAN_FLAG_FD) {
-		fd = stream_take_fd(c->s);
+		fd = c->unread_fd >= 0 ? steal_fd(&c->unread_fd) : stream_take_fd(c->s);
 		if (fd < 0) {
 			c->in.head = c->in.tail;
 			return c->read_end = -EPROTO;
@@ -322,6 +324,16 @@ int chan_next(struct chan *c, struct chan_frame *ret)
 	/* The body stays in the buffer until the next read. */
 	buf_take(&c->in, CHAN_HEADER + (size_t)ret->len);
 	return 1;
+}
+
+void chan_unread(struct chan *c, const struct chan_frame *f)
+{
+	const size_t body = (size_t)(f->body - c->in.p);
+
+	if (!buf_len(&c->in))
+		c->in.tail = body + f->len;
+	c->in.head = body - CHAN_HEADER;
+	c->unread_fd = steal_fd(&c->frame_fd);
 }
 
 int chan_take_fd(struct chan *c)

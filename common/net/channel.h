@@ -81,6 +81,8 @@ void chan_write(struct chan *c);
 
 /* Returns 1 and the next frame, 0 if no frame is complete, or an error as chan_process() does. */
 int chan_next(struct chan *c, struct chan_frame *ret);
+/* Puts back @f, which chan_next() has returned last, with its descriptor. */
+void chan_unread(struct chan *c, const struct chan_frame *f);
 /*
  * Hands the descriptor of the frame that chan_next() returned last to the caller; returns -1 if it
  * has none. The next chan_next(), chan_process() or chan_free() closes a descriptor that was not

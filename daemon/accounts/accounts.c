@@ -82,13 +82,13 @@ static void write_due(ProtobufCBinaryData spec)
 	write_entry(&entry);
 }
 
-static void write_begun(const struct job *command)
+static void write_begun(uint64_t ended_job)
 {
 	struct packer entry = {0};
 
 	(void)FAIL_POINT("on-end/begun");
 	pack_u8(&entry, ITEM_BEGUN);
-	pack_u64(&entry, command->spec->ended_job);
+	pack_u64(&entry, ended_job);
 	write_entry(&entry);
 	ledger_hurry(ledger);
 }
@@ -204,7 +204,7 @@ void accounts_job_ended(struct job *j)
 	if (!ledger) /* the daemon is stopping, and leaves the job to the next one */
 		return;
 	if (end_commands_job_ended(j))
-		write_begun(j);
+		write_begun(j->spec->ended_job);
 	if (meter_state(j) >= state_after(j))
 		return;
 	(void)FAIL_POINT("accounts/ended");
@@ -217,10 +217,20 @@ void accounts_job_ended(struct job *j)
 	(void)FAIL_POINT("accounts/counted");
 }
 
+void accounts_drop_commands(uint32_t uid)
+{
+	uint64_t ended_job;
+
+	while ((ended_job = end_commands_first_waiting(uid))) {
+		end_commands_remove(ended_job);
+		write_begun(ended_job);
+	}
+}
+
 void accounts_job_recorded(struct job *j)
 {
 	if (end_commands_job_recorded(j))
-		write_begun(j);
+		write_begun(j->spec->ended_job);
 }
 
 /* ------------------------------------------------------------------ mosixctl usage */
@@ -316,7 +326,7 @@ int accounts_new(struct mosixd *d, struct err *e)
 		return err_sys(e, -ENOMEM, "Cannot read %s", owner.path);
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
 		if (end_commands_adopt(j))
-			write_begun(j);
+			write_begun(j->spec->ended_job);
 		if (job_has_ended(j))
 			accounts_job_ended(j);
 	}

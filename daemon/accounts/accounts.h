@@ -16,6 +16,9 @@ void accounts_free(struct mosixd *d);
 /* Answers OP_USAGE. @query may be NULL. */
 void accounts_report(struct mosixd *d, const struct requester *who, const Mosix__UsageQuery *query);
 
+/* Forgets the --on-end commands of @uid that have no job yet. */
+void accounts_drop_commands(uint32_t uid);
+
 /* For subscriptions.c */
 void accounts_job_ended(struct job *j);
 void accounts_job_recorded(struct job *j);

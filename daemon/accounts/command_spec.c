@@ -103,6 +103,9 @@ static void inherit(Mosix__JobSpec *s, const Mosix__JobSpec *from)
 	s->gid = from->gid;
 	s->groups = from->groups;
 	s->n_groups = from->n_groups;
+	s->has_user_is_listed = s->user_is_listed = from->user_is_listed;
+	s->session_groups = from->session_groups;
+	s->n_session_groups = from->n_session_groups;
 	s->cwd = from->cwd;
 	s->has_umask = from->has_umask;
 	s->umask = from->umask;

@@ -195,6 +195,14 @@ void end_commands_remove(uint64_t ended_job)
 		command_free(c);
 }
 
+uint64_t end_commands_first_waiting(uint32_t uid)
+{
+	const struct user *u;
+
+	HASH_FIND(hh, users, &uid, sizeof(uid), u);
+	return u && u->line ? u->line->ended_job : 0;
+}
+
 void end_commands_each_due(void (*fn)(ProtobufCBinaryData spec))
 {
 	for (const struct command *c = commands; c; c = c->hh.next)

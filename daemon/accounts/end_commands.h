@@ -17,6 +17,8 @@
 int end_commands_add(struct mosixd *d, ProtobufCBinaryData spec);
 /* Forgets a due command, because an earlier daemon has run it. */
 void end_commands_remove(uint64_t ended_job);
+/* Returns a command of @uid that has no job yet, or 0. */
+uint64_t end_commands_first_waiting(uint32_t uid);
 void end_commands_each_due(void (*fn)(ProtobufCBinaryData spec));
 void end_commands_free(struct mosixd *d);
 

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <utlist.h>
 
+#include "ckpt/process/file_user.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
@@ -19,6 +20,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/api/requests.h"
+#include "daemon/base/admission.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
@@ -77,10 +79,19 @@ static int client_check(struct conn *conn, uint16_t type, uint32_t len)
 	return message_check(CONN_FROM_USER, c->has_sent ? PHASE_OPEN : PHASE_START, type, len);
 }
 
+static bool awaits_admission(const struct client *c)
+{
+	admission_doubt_groups(c->d,
+			       &(struct file_user){c->uid, c->gid, c->groups, c->group_count});
+	return admission_is_pending(c->d, c->uid);
+}
+
 static int client_on_frame(struct conn *conn, struct chan_frame *f)
 {
 	struct client *c = conn->owner;
 
+	if (f->type == MOSIX__MSG_TYPE__MSG_JOB_START && awaits_admission(c))
+		return CONN_FRAME_LATER;
 	c->has_sent = true;
 	ev_timer_again(c->d->loop, &c->idle);
 	if (f->type == MOSIX__MSG_TYPE__MSG_REQUEST)

@@ -18,6 +18,7 @@
 #include "daemon/accounts/accounts.h"
 #include "daemon/api/check_request.h"
 #include "daemon/api/control_socket.h"
+#include "daemon/api/end_user.h"
 #include "daemon/api/explain.h"
 #include "daemon/api/metrics.h"
 #include "daemon/api/report.h"
@@ -185,6 +186,27 @@ int requests_on_guest_check_result(struct mosixd *d, uint32_t from, Mosix__Guest
 	return 0;
 }
 
+/* Notes who freezes or parks @j. Returns false, after an answer, if @op would undo root's order. */
+static bool respects_root(struct job *j, const struct requester *who, Mosix__RequestOp op)
+{
+	const bool is_frozen = job_is_frozen(j, LIFE_FROZEN_BY_USER) || job_is_parking(j);
+	const bool is_roots = is_frozen && j->spec->frozen_by_root;
+	struct err e;
+
+	if (op == MOSIX__REQUEST_OP__OP_FREEZE || op == MOSIX__REQUEST_OP__OP_PARK)
+		j->spec->has_frozen_by_root = j->spec->frozen_by_root = is_roots || !who->uid;
+	if (op != MOSIX__REQUEST_OP__OP_CONTINUE && op != MOSIX__REQUEST_OP__OP_CANCEL &&
+	    op != MOSIX__REQUEST_OP__OP_MIGRATE)
+		return true;
+	if (job_root_forbids(j->d, who->uid, is_roots, "stopped the job", &e)) {
+		request_fail(j->d, who, EPERM, "%s", e.text);
+		return false;
+	}
+	if (op == MOSIX__REQUEST_OP__OP_CONTINUE && !job_is_parking(j))
+		j->spec->frozen_by_root = false;
+	return true;
+}
+
 /* Handles a request about a job of this home. Only the job's owner and root may make one. */
 static void handle_job_request(struct mosixd *d, const struct requester *who, uint64_t id,
 			       const Mosix__Request *m)
@@ -203,6 +225,8 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
 		return;
 	}
+	if (!respects_root(j, who, m->op))
+		return;
 	switch ((int)m->op) {
 	case MOSIX__REQUEST_OP__OP_MIGRATE:
 		do_migrate(j, who, m);
@@ -314,7 +338,7 @@ static bool is_about_node(Mosix__RequestOp op)
 	return admin_is_request(op) || op == MOSIX__REQUEST_OP__OP_CHECK ||
 	       op == MOSIX__REQUEST_OP__OP_FORGET || op == MOSIX__REQUEST_OP__OP_PS ||
 	       op == MOSIX__REQUEST_OP__OP_USAGE || op == MOSIX__REQUEST_OP__OP_MOVES ||
-	       op == MOSIX__REQUEST_OP__OP_SIGNAL_WAITING;
+	       op == MOSIX__REQUEST_OP__OP_SIGNAL_WAITING || op == MOSIX__REQUEST_OP__OP_END_USER;
 }
 
 static bool needs_root(Mosix__RequestOp op)
@@ -340,6 +364,8 @@ static void handle_node_request(struct mosixd *d, const struct requester *who,
 		ways_report(d, who, m);
 	else if (m->op == MOSIX__REQUEST_OP__OP_SIGNAL_WAITING)
 		queue_signal_waiting(d, who, m);
+	else if (m->op == MOSIX__REQUEST_OP__OP_END_USER)
+		end_user_request(d, who, m);
 	else
 		admin_request(d, who, m);
 }

@@ -13,7 +13,7 @@
 
 /* Frames to handle in one go before other connections get their turn. */
 #define FRAMES_AT_ONCE 64
-/* The pauses between two calls of must_wait() grow by this much, up to 20 ms. */
+/* The pauses of frames that must wait grow by this much, up to 20 ms. */
 #define WAIT_SECONDS 0.0002
 #define WAITS_MAX 100u
 
@@ -84,6 +84,10 @@ static int conn_deliver_frames(struct conn *c)
 		r = c->ops->frame(c, &f);
 		if (r < 0 || c->freed)
 			return r;
+		if (r == CONN_FRAME_LATER) {
+			chan_unread(c->chan, &f);
+			return r;
+		}
 	}
 	conn_kick_next_turn(c);
 	return 0;
@@ -100,14 +104,20 @@ void conn_ask_again(struct conn *c)
 		conn_kick_next_turn(c);
 }
 
-static bool conn_check_wait(struct conn *c)
+static int conn_deliver_or_wait(struct conn *c)
 {
-	c->waits = c->ops->must_wait && c->ops->must_wait(c, !c->waits)
-			   ? MIN(c->waits + 1, WAITS_MAX)
-			   : 0;
-	if (c->waits)
-		timer_restart(c->loop, &c->rest, c->waits * WAIT_SECONDS, 0.);
-	return c->waits;
+	const unsigned int waits = c->waits;
+	int r = CONN_FRAME_LATER;
+
+	if (!c->ops->must_wait || !c->ops->must_wait(c, !waits)) {
+		c->waits = 0;
+		r = conn_deliver_frames(c);
+	}
+	if (r != CONN_FRAME_LATER || c->freed)
+		return r;
+	c->waits = MIN(waits + 1, WAITS_MAX);
+	timer_restart(c->loop, &c->rest, c->waits * WAIT_SECONDS, 0.);
+	return 0;
 }
 
 static int conn_run(struct conn *c)
@@ -130,7 +140,7 @@ static int conn_run(struct conn *c)
 	if (broken < 0)
 		return broken;
 	/* The end of the stream is reported only after the last buffered frame. */
-	r = conn_check_wait(c) ? 0 : conn_deliver_frames(c);
+	r = conn_deliver_or_wait(c);
 	if (r < 0 || c->freed)
 		return r;
 	if (c->blocked && chan_queued(c->chan) < CONN_LOW_WATER)

@@ -21,6 +21,9 @@
 #define CONN_HIGH_WATER (2u << 20)
 #define CONN_LOW_WATER (512u << 10)
 
+/* frame() returns this to get the same frame again in a moment. The later ones wait behind it. */
+#define CONN_FRAME_LATER 2
+
 struct conn;
 
 struct conn_ops {
@@ -58,7 +61,7 @@ struct conn {
 	struct conn *blocked_next;
 	int error;          /* first send error; the loop reports it */
 	unsigned int depth; /* nested runs of its callbacks */
-	unsigned int waits; /* how often in a row must_wait() has said yes */
+	unsigned int waits; /* how often in a row the frames have had to wait */
 	bool ready;
 	bool freed; /* conn_free() was called; it takes effect at depth 0 */
 };

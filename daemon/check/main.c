@@ -164,6 +164,7 @@ static int write_report(const struct conf *c, const struct check_targets *t, int
 	json_object_set_new(o, "grace", json_integer(c->grace));
 	json_object_set_new(o, "reached", probe_results_json(t));
 	json_object_set_new(o, "users", users_json());
+	json_object_set_new(o, "strict", json_boolean(c->strict_users));
 	json_object_set_new(
 		o, "enabled",
 		json_boolean(system("systemctl -q is-enabled mosixd >/dev/null 2>&1") == 0));

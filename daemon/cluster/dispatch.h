@@ -16,7 +16,10 @@ struct mosixd;
 
 struct message_handler {
 	uint16_t type;
-	/* @m is the unpacked message, or a struct raw_message. Returns 0 or -EPROTO. */
+	/*
+	 * @m is the unpacked message, or a struct raw_message. Returns 0 or -EPROTO; for a message
+	 * of another node also CONN_FRAME_LATER.
+	 */
 	int (*handle)(struct mosixd *d, uint32_t from, void *m);
 };
 

@@ -146,8 +146,10 @@ void copy_leave(struct copy *c);
 
 /* home_messages.c */
 
-/* Returns 0 if this node may take another copy from @home, else a negative errno with @e set. */
-int copies_check_room(struct mosixd *d, uint32_t home, struct err *e);
+/* True if a message of @home about a new copy of user @uid must wait (daemon/base/admission.h). */
+bool copies_await_admission(struct mosixd *d, uint32_t home, uint32_t uid);
+/* Returns 0 if this node may take such a copy, else a negative errno with @e set. */
+int copies_check_room(struct mosixd *d, uint32_t home, uint32_t uid, struct err *e);
 
 /* dead_home.c */
 

@@ -14,6 +14,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/mfs/job_marks.h"
+#include "daemon/base/admission.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
@@ -33,7 +34,13 @@ static int find_copy_of_home(struct mosixd *d, uint32_t from, uint64_t job, uint
 	return 0;
 }
 
-int copies_check_room(struct mosixd *d, uint32_t home, struct err *e)
+/* Home admits its own jobs before it orders them, and always takes a running one back. */
+bool copies_await_admission(struct mosixd *d, uint32_t home, uint32_t uid)
+{
+	return home != d->config.self && admission_is_pending(d, uid);
+}
+
+int copies_check_room(struct mosixd *d, uint32_t home, uint32_t uid, struct err *e)
 {
 	uint32_t max = d->config.conf.guests_max;
 
@@ -53,7 +60,7 @@ int copies_check_room(struct mosixd *d, uint32_t home, struct err *e)
 			       "%s has reached its limit for jobs of other nodes ([guests] max is "
 			       "%u)",
 			       node_title(d, d->config.self), max);
-	return 0;
+	return admission_check(d, uid, false, e);
 }
 
 static void refuse_start(struct mosixd *d, uint32_t home, const Mosix__GuestStart *m, int r,
@@ -95,6 +102,8 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	r = find_copy_of_home(d, from, m->job, m->gen, &c);
 	if (r < 0 || !m->spec || !m->gen)
 		return -EPROTO;
+	if (copies_await_admission(d, from, m->spec->uid))
+		return CONN_FRAME_LATER;
 	/* The destination of an aborted move has the generation that a resume uses next. */
 	if (c && m->restore && m->restore->parking && (c->discarded || c->move_number))
 		refuse_start(d, from, m, err_set(&e, -EBUSY, "an earlier copy is still there"), &e);
@@ -102,7 +111,7 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 		return 0;
 	r = m->grant ? ASK(d, take_room, d, from, m->spec, m->grant, &e) : 0;
 	if (r == 0)
-		r = copies_check_room(d, from, &e);
+		r = copies_check_room(d, from, m->spec->uid, &e);
 	if (r == 0 && m->placed)
 		r = check_admission(d, from, m, &e);
 	if (r == 0)

@@ -22,6 +22,7 @@
 #include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/saved/parked_files.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/start_order.h"
 
 #define JOB_SEQ CONF_STATE "/job.seq"
@@ -151,6 +152,7 @@ void jobs_free(struct mosixd *d)
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		job_drop(j);
 	jobs_free_dropped(d->loop, &d->jobs->after_event, 0);
+	job_admission_free(d);
 	ended_jobs_free(d);
 	jobs_search_free(d);
 	parked_files_stop();

@@ -10,8 +10,10 @@
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
+#include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 
@@ -39,6 +41,8 @@ int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m)
 
 	if (!is_valid_event(&ev, from) || !m->spec)
 		return -EPROTO;
+	if (copies_await_admission(d, from, m->spec->uid))
+		return CONN_FRAME_LATER;
 	mv = participant_for(d, HANDOVER_DESTINATION, &ev.ref);
 	if (!mv)
 		return 0;

@@ -11,6 +11,7 @@
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "daemon/home/user_settings.h"
 #include "daemon/queue/deputies.h"
 #include "daemon/queue/explain.h"
 #include "daemon/queue/parked.h"
@@ -109,18 +110,28 @@ uint64_t queue_job_of_pid(const struct requester *who, pid_t pid)
 static int set_priority(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
 			int32_t priority, struct err *e)
 {
+	Mosix__QueueOptions now;
+	bool by_root;
+
 	if (priority < -PRIORITY_MAX || priority > PRIORITY_MAX)
 		return err_set(e, -EINVAL, "a priority is a number from -%d to %d", PRIORITY_MAX,
 			       PRIORITY_MAX);
 	if (j && !j->spec->queue)
 		return err_set(e, -EINVAL, "job %s has no priority: it was started without --queue",
 			       jobid_str(j->id).s);
+	now = j ? *j->spec->queue : waiting_options(w);
+	by_root = !uid || now.priority_by_root;
+	if (job_root_forbids(d, uid, now.priority_by_root && priority > now.priority,
+			     "set the job's priority", e))
+		return -EPERM;
 	if (w) {
+		w->record->has_priority_by_root = w->record->priority_by_root = by_root;
 		w->record->priority = priority;
 		w->record->rank = submit_rank(uid, priority);
 		turns_update(d, w);
 	}
 	if (j) {
+		j->spec->queue->has_priority_by_root = j->spec->queue->priority_by_root = by_root;
 		j->spec->queue->priority = priority;
 		j->spec->queue->rank = submit_rank(uid, priority);
 		(void)job_write_record(j);
@@ -130,34 +141,40 @@ static int set_priority(struct mosixd *d, struct waiting_job *w, struct job *j, 
 	return 0;
 }
 
-static int hold(struct mosixd *d, struct waiting_job *w, bool on)
+static int hold(struct mosixd *d, struct waiting_job *w, uint32_t uid, bool on, struct err *e)
 {
-	w->record->held = on;
+	Mosix__WaitingJob *m = w->record;
+
+	if (!on && job_root_forbids(d, uid, m->held_by_root, "stopped the job", e))
+		return -EPERM;
+	m->has_held_by_root = m->held_by_root = on && (m->held_by_root || !uid);
+	m->held = on;
 	turns_update(d, w);
 	return 0;
 }
 
 /* Does what the signal would do to a process without handlers. */
-static int send_signal(struct mosixd *d, struct waiting_job *w, uint32_t signal, struct err *e)
+static int send_signal(struct mosixd *d, struct waiting_job *w, uint32_t uid, uint32_t signal,
+		       struct err *e)
 {
 	if (signal < 1 || signal > 64)
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
 	if (signal == SIGCHLD || signal == SIGURG || signal == SIGWINCH)
 		return 0;
 	if (signal >= SIGCONT && signal <= SIGTTOU)
-		return hold(d, w, signal != SIGCONT);
+		return hold(d, w, uid, signal != SIGCONT, e);
 	turns_end(d, w, signal, "it was killed while it waited");
 	return 0;
 }
 
-static int control_waiting(struct mosixd *d, struct waiting_job *w, const Mosix__Request *m,
-			   struct err *e)
+static int control_waiting(struct mosixd *d, struct waiting_job *w, uint32_t uid,
+			   const Mosix__Request *m, struct err *e)
 {
 	if (m->op == MOSIX__REQUEST_OP__OP_KILL)
-		return send_signal(d, w, m->signal, e);
+		return send_signal(d, w, uid, m->signal, e);
 	if (m->op == MOSIX__REQUEST_OP__OP_FREEZE || m->op == MOSIX__REQUEST_OP__OP_PARK ||
 	    m->op == MOSIX__REQUEST_OP__OP_CONTINUE)
-		return hold(d, w, m->op != MOSIX__REQUEST_OP__OP_CONTINUE);
+		return hold(d, w, uid, m->op != MOSIX__REQUEST_OP__OP_CONTINUE, e);
 	return err_set(e, -EAGAIN, "job %s is still waiting in the queue (see mosixctl explain)",
 		       jobid_str(w->record->job).s);
 }
@@ -177,11 +194,28 @@ void queue_signal_waiting(struct mosixd *d, const struct requester *who, const M
 			job = queue_job_of_pid(who, (pid_t)job);
 		w = waiting_find(job);
 		if (w && turns_is_waiting(d, w) && may_control(who, w->record->uid) &&
-		    send_signal(d, w, m->signal, NULL) == 0)
+		    send_signal(d, w, who->uid, m->signal, NULL) == 0)
 			done[reply.n_targets++] = m->targets[i];
 	}
 	reply.targets = done;
 	request_answer(d, who, &reply);
+}
+
+unsigned int queue_end_user(struct mosixd *d, uint32_t uid)
+{
+	unsigned int count = 0;
+
+	for (struct waiting_job *w = waiting_first(); w; w = w->hh.next) {
+		if (w->record->uid != uid || !turns_is_waiting(d, w))
+			continue;
+		count++;
+		if (w->record->skips_on_end)
+			continue;
+		w->record->has_skips_on_end = w->record->skips_on_end = true;
+		turns_end(d, w, SIGKILL, "root has ended all jobs of its user");
+	}
+	(void)waiting_hurry();
+	return count;
 }
 
 static bool asks_to_end(const Mosix__Request *m)
@@ -215,7 +249,7 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 	if (m->op == MOSIX__REQUEST_OP__OP_PRIORITY)
 		r = set_priority(d, w, j, who->uid, m->priority, &e);
 	else if (waits)
-		r = control_waiting(d, w, m, &e);
+		r = control_waiting(d, w, who->uid, m, &e);
 	else if (w && job_is_starting(j) && asks_to_end(m))
 		job_kill(j, "it got a signal during its start");
 	else

@@ -12,6 +12,8 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 		  const Mosix__Request *m);
 /* Answers OP_SIGNAL_WAITING. No job starts in between. */
 void queue_signal_waiting(struct mosixd *d, const struct requester *who, const Mosix__Request *m);
+/* Ends the waiting jobs of @uid, without their --on-end commands. Returns their number. */
+unsigned int queue_end_user(struct mosixd *d, uint32_t uid);
 /* Answers with one page of the waiting jobs of the requester, or of @all users. */
 void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
 /* Tells in the answer to a plain OP_PS whether there are such jobs. */

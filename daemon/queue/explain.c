@@ -143,6 +143,8 @@ void explain_waiting(struct mosixd *d, const struct requester *who, const struct
 		say(&a, "nodes", "It cannot start now: %s", e.text);
 	if (w->record->end_reason)
 		say(&a, "user", "It is about to end: %s", w->record->end_reason);
+	else if (w->is_barred)
+		say(&a, "user", "It waits until its home admits its user again");
 	else if (w->in_line)
 		say_place(d, &a, w->record->job, &need, w->in_line);
 	else if (w->life.state == LIFE_BLOCKED)

@@ -9,7 +9,11 @@
 #include <sys/param.h>
 
 #include "common/array.h"
+#include "common/job_id.h"
+#include "common/log.h"
 #include "daemon/balance/balancer.h"
+#include "daemon/base/admission.h"
+#include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
@@ -22,9 +26,14 @@
 	(JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS | JOB_PULLED | \
 	 JOB_INQUIRES)
 
+_Static_assert(WISHES_MAX <= 64, "each wish has a bit");
+
 struct wishing_home {
 	uint32_t number;
 	bool needs_report;
+	struct wish wishes[WISHES_MAX];
+	size_t wish_count;
+	uint64_t refused; /* bit n: this node does not admit the user of wish n */
 	UT_hash_handle hh;
 };
 
@@ -177,7 +186,8 @@ static void decide_soon(struct mosixd *d)
 
 /* ------------------------------------------------------------------ events */
 
-static void note_home(uint32_t number, bool has_wishes)
+/* Returns NULL without wishes, or if memory is short. */
+static struct wishing_home *note_home(uint32_t number, bool has_wishes)
 {
 	struct wishing_home *h;
 
@@ -185,43 +195,89 @@ static void note_home(uint32_t number, bool has_wishes)
 	if (h && !has_wishes) {
 		HASH_DEL(homes, h);
 		free(h);
-		return;
+		return NULL;
 	}
-	h = has_wishes && !h ? malloc(sizeof(*h)) : NULL;
+	if (h || !has_wishes)
+		return h;
+	h = calloc(1, sizeof(*h));
 	if (h) {
-		*h = (struct wishing_home){.number = number, .needs_report = true};
+		h->number = number;
+		h->needs_report = true;
 		HASH_ADD(hh, homes, number, sizeof(h->number), h);
 	}
+	return h;
 }
 
-static int take_wishes(uint32_t home, const Mosix__RoomRequest *m)
+static bool awaits_admission(struct mosixd *d, uint32_t home, const Mosix__RoomRequest *m)
+{
+	bool awaits = false;
+
+	for (size_t i = 0; i < m->n_wishes; i++)
+		awaits |= copies_await_admission(d, home, need_from_wire(m->wishes[i]->need).uid);
+	return awaits;
+}
+
+static uint64_t find_refused(struct mosixd *d, const struct wishing_home *h)
+{
+	uint64_t refused = 0;
+	struct err e;
+
+	for (size_t i = 0; h->number != d->config.self && i < h->wish_count; i++) {
+		if (admission_check(d, h->wishes[i].need.uid, false, &e) == 0)
+			continue;
+		if (!h->refused && !refused)
+			log_info("Job %s cannot start here: %s", jobid_str(h->wishes[i].job).s,
+				 e.text);
+		refused |= UINT64_C(1) << i;
+	}
+	return refused;
+}
+
+/* Leaves out the users whose starts this node would refuse, because those cost a job its tries. */
+static int pass_wishes(struct wishing_home *h, uint64_t refused)
 {
 	struct wish wishes[WISHES_MAX];
+	size_t count = 0;
 
-	if (m->n_wishes > WISHES_MAX)
-		return -EPROTO;
+	h->refused = refused;
+	for (size_t i = 0; i < h->wish_count; i++)
+		if (!(refused >> i & 1))
+			wishes[count++] = h->wishes[i];
+	return room_set_wishes(room, clock_ms(), h->number, count ? wishes : NULL, count);
+}
+
+static int take_wishes(struct mosixd *d, uint32_t home, const Mosix__RoomRequest *m)
+{
+	struct wishing_home *h = note_home(home, m->n_wishes > 0);
+
+	if (!h)
+		return m->n_wishes ? -ENOMEM : room_set_wishes(room, clock_ms(), home, NULL, 0);
+	h->wish_count = m->n_wishes;
 	for (size_t i = 0; i < m->n_wishes; i++) {
 		const Mosix__Wish *w = m->wishes[i];
 
-		wishes[i] = (struct wish){.job = w->job,
-					  .need = need_from_wire(w->need),
-					  .count = w->count,
-					  .waited_ms = w->waited_ms,
-					  .use = w->use,
-					  .reserves = w->reserves,
-					  .resumes = w->resumes};
+		h->wishes[i] = (struct wish){.job = w->job,
+					     .need = need_from_wire(w->need),
+					     .count = w->count,
+					     .waited_ms = w->waited_ms,
+					     .use = w->use,
+					     .reserves = w->reserves,
+					     .resumes = w->resumes};
 	}
-	note_home(home, m->n_wishes > 0);
-	return room_set_wishes(room, clock_ms(), home, m->n_wishes ? wishes : NULL, m->n_wishes);
+	return pass_wishes(h, find_refused(d, h));
 }
 
 int granting_on_request(struct mosixd *d, uint32_t from, const Mosix__RoomRequest *m)
 {
 	int r;
 
+	if (m->n_wishes > WISHES_MAX)
+		return -EPROTO;
+	if (awaits_admission(d, from, m))
+		return CONN_FRAME_LATER;
 	for (size_t i = 0; i < m->n_declined; i++)
 		room_release(room, from, m->declined[i]);
-	r = m->keeps_wishes ? 0 : take_wishes(from, m);
+	r = m->keeps_wishes ? 0 : take_wishes(d, from, m);
 	decide_soon(d);
 	return r;
 }
@@ -266,8 +322,14 @@ void granting_mark_links(struct mosixd *d)
 
 void granting_tick(struct mosixd *d)
 {
-	for (struct wishing_home *h = homes; h; h = h->hh.next)
+	for (struct wishing_home *h = homes; h; h = h->hh.next) {
+		const uint64_t refused = h->refused ? find_refused(d, h) : 0;
+
 		h->needs_report = true;
+		/* Home repeats no wish. */
+		if (refused != h->refused)
+			(void)pass_wishes(h, refused);
+	}
 	decide_soon(d);
 }
 

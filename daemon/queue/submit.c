@@ -40,7 +40,7 @@ int32_t submit_rank(uint32_t uid, int32_t priority)
 /* Home replaces or checks some fields of a detached job only at its start. */
 static bool is_oversized(Mosix__JobSpec s)
 {
-	s.n_argv = s.n_envp = s.n_groups = 0;
+	s.n_argv = s.n_envp = s.n_groups = s.n_session_groups = 0;
 	return mosix__job_spec__get_packed_size(&s) > SPEC_BYTES_MAX;
 }
 
@@ -174,6 +174,8 @@ static int take_request(struct client *c, Mosix__JobStart *m, int *bundle, struc
 {
 	struct waiting_job *w = m->spec->detach ? NULL : deputies_find_job(c->process.pid);
 
+	if (w && w->record->uid == c->uid && turns_bar_deputy(w, c))
+		return 0;
 	if (job_check_request(c, m, *bundle, e) < 0 || check_options(m, e) < 0)
 		return -EINVAL;
 	if (w && w->record->uid == c->uid) {

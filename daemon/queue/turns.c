@@ -13,11 +13,13 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "daemon/base/admission.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/need.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/queued_start.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
@@ -38,6 +40,7 @@
 
 static struct mosixd *daemon_state; /* for the timers */
 static bool has_users;              /* one has submitted a job, or the boot is over */
+static bool has_barred;             /* a job may have is_barred */
 static unsigned int listed;         /* jobs that users see as waiting */
 static struct waiting_job *doomed;
 static unsigned int ends_under_way; /* of doomed jobs whose records are not on disk yet */
@@ -53,7 +56,8 @@ static bool is_listed(const struct waiting_job *w)
 static uint32_t facts_of(const struct waiting_job *w)
 {
 	const Mosix__WaitingJob *m = w->record;
-	const bool is_hindered = m->held || m->n_after || (m->deputy_pid && !deputies_client(w));
+	const bool is_hindered =
+		m->held || m->n_after || w->is_barred || (m->deputy_pid && !deputies_client(w));
 
 	return (m->has_end_status ? LIFE_IF_DOOMED : 0) | (is_hindered ? LIFE_IF_HINDERED : 0) |
 	       (m->deputy_pid ? LIFE_IF_HAS_DEPUTY : 0);
@@ -127,8 +131,25 @@ void turns_update(struct mosixd *d, struct waiting_job *w)
 	step(d, w, LIFE_ON_CHANGED);
 }
 
+static void review_barred(struct mosixd *d)
+{
+	has_barred = false;
+	for (struct waiting_job *w = waiting_first(); w; w = w->hh.next) {
+		const bool needs_account = w->user_is_listed || d->config.conf.strict_users;
+
+		if (!w->is_barred)
+			continue;
+		w->is_barred = admission_check(d, w->record->uid, needs_account, NULL) < 0;
+		has_barred |= w->is_barred;
+		if (!w->is_barred)
+			step(d, w, LIFE_ON_CHANGED);
+	}
+}
+
 void turns_tick(struct mosixd *d)
 {
+	if (has_barred)
+		review_barred(d);
 	if (!cpu_choice_update(d))
 		return;
 	for (struct waiting_job *w = waiting_first(); w; w = w->hh.next)
@@ -182,6 +203,8 @@ static int end_now(struct mosixd *d, struct waiting_job *w)
 	int r = -ENOMEM;
 
 	ends_under_way++;
+	if (spec && w->record->skips_on_end)
+		free(steal_ptr(spec->on_end));
 	if (spec)
 		r = job_end_unstarted(d, deputies_client(w), spec, w->record->end_status,
 				      w->record->end_reason);
@@ -396,6 +419,15 @@ static int make_try(struct mosixd *d, struct waiting_job *w, struct client *c, M
 	return job_start_granted(d, c, m, bundle, &turn, e);
 }
 
+/* The job leaves the line, so that it takes no further grant from other users. */
+static void bar(struct mosixd *d, struct waiting_job *w, bool user_is_listed, const char *why)
+{
+	has_barred = w->is_barred = true;
+	w->user_is_listed = user_is_listed;
+	set_problem(w, why);
+	rest(d, w, 0);
+}
+
 /* May free @w. */
 static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mosix__JobStart *m,
 		  int *bundle)
@@ -405,8 +437,13 @@ static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mos
 	const bool fits_home = m && m->spec->home_shm && node != d->config.self &&
 			       job_spec_allows(m->spec, d->config.self);
 	struct err e;
-	const int r = make_try(d, w, c, m, bundle, &e);
+	int r;
 
+	if (m && !c && job_admit_later(d, m->spec, &e) < 0) {
+		bar(d, w, m->spec->user_is_listed, e.text);
+		return;
+	}
+	r = make_try(d, w, c, m, bundle, &e);
 	if (r == 0)
 		return;
 	set_problem(w, e.text);
@@ -438,6 +475,19 @@ void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref 
 		m = waiting_request(w);
 		start(d, w, NULL, m, NULL);
 	}
+}
+
+bool turns_bar_deputy(struct waiting_job *w, struct client *c)
+{
+	struct err e;
+
+	if (admission_check(c->d, c->uid, c->d->config.conf.strict_users, &e) == 0)
+		return false;
+	deputies_attach(w, c);
+	if (step(c->d, w, LIFE_ON_DEPUTY_ASKS) && w->life.state == LIFE_TRYING)
+		bar(c->d, w, false, e.text);
+	deputy_send_waits(c, w->record->job, 0, false);
+	return true;
 }
 
 void turns_on_deputy(struct waiting_job *w, struct client *c, Mosix__JobStart *m, int *bundle)

@@ -41,6 +41,8 @@ void turns_forget(struct mosixd *d, struct waiting_job *w);
 void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref grant);
 /* Starts @w with the new, checked request of its deputy if it is its turn. Answers the deputy. */
 void turns_on_deputy(struct waiting_job *w, struct client *c, Mosix__JobStart *m, int *bundle);
+/* Call this first. Returns true, and lets the job wait on, if home does not admit its user now. */
+bool turns_bar_deputy(struct waiting_job *w, struct client *c);
 
 /* For the subscriptions. */
 void turns_tick(struct mosixd *d);

@@ -370,6 +370,7 @@ Mosix__QueueOptions waiting_options(const struct waiting_job *w)
 	m.retries = w->record->retries;
 	m.tries = w->record->tries;
 	m.submitted_ms = w->record->submitted_ms;
+	m.has_priority_by_root = m.priority_by_root = w->record->priority_by_root;
 	m.n_after = w->record->n_after;
 	m.after = w->record->after;
 	return m;

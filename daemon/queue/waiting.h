@@ -27,6 +27,8 @@ struct waiting_job {
 	struct life life;
 	uint32_t failed_starts;
 	char *problem;                   /* why the last start has failed, or NULL */
+	bool is_barred;                  /* home does not admit its user; @problem says why */
+	bool user_is_listed;             /* with that: as in its JobSpec */
 	struct line_job *in_line;        /* in LIFE_QUEUED */
 	bool needs_home_cpu;             /* as the line was told */
 	struct grant_ref grant;          /* until the job runs */

@@ -187,6 +187,8 @@ try "--pipe-output and 2>&1 give the job a pipe for a file" piped_output
 
 # The first file of each new tmpfs has the same inode number.
 namesake() {
+	trap 'lab sh n1 sh -c "sed -i s/^#strict/strict/ /etc/mosix/mosixd.conf; systemctl reload mosixd"' EXIT
+	lab sh n1 sh -c 'sed -i s/^strict/#strict/ /etc/mosix/mosixd.conf; systemctl reload mosixd' # admits the caller
 	on_exit 'lab sh n1 sh -c "umount -l /srv/namesake; rmdir /srv/namesake"'
 	assert_eq "$(lab sh n1 sh -ec 'mount -m -t tmpfs tmpfs $0; echo other >$0/file
 		unshare -m bash -ec "mount -t tmpfs tmpfs $0; for n in n1 n2; do mosix-run -n \$n echo \$n >>$0/file; done

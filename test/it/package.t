@@ -223,7 +223,7 @@ removed() {
 	job_start guest -n n2 -- 'sh -c "until [ -e stop ]; do sleep 0.1; done"'
 	apt n2 remove mosix
 	# dpkg and its helpers keep a record of what a purge must remove.
-	assert_eq "$(left n2 | grep -v deb-systemd-helper)" $'/etc/mosix\n/etc/needrestart/conf.d/mosix.conf\n/var/lib/dpkg/info/mosix.list\n/var/lib/dpkg/info/mosix.postrm\n/var/lib/mosix'
+	assert_eq "$(left n2 | grep -v deb-systemd-helper)" $'/etc/mosix\n/etc/needrestart/conf.d/mosix.conf\n/etc/pam.d/mosix\n/var/lib/dpkg/info/mosix.list\n/var/lib/dpkg/info/mosix.postrm\n/var/lib/mosix'
 	assert_eq "$(lab sh n2 sh -c 'systemctl list-units --all --no-legend "*mfs*" "*mosix*"; pgrep -l mosix; findmnt -t fuse.mfs')" ""
 	assert_eq "$(job_field guest node)" 1
 	lab sh -u alice n1 touch work/guest/stop

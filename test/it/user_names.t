@@ -28,7 +28,7 @@ use_compat() {
 	on_exit 'lab sh n1 sh -c "mv /etc/passwd.saved /etc/passwd; mv /etc/group.saved /etc/group"'
 	lab sh n1 sh -ec '
 		for f in passwd group; do cp /etc/$f /etc/$f.saved; cp /etc/$f /run/$f; ln -sf /run/$f /etc/$f; done
-		echo "carol:x:5001:5001:Carol:/:/bin/sh" >>/run/passwd
+		echo "carol:*:5001:5001:Carol:/:/bin/sh" >>/run/passwd
 		printf "%s\n" carol:x:5001: choir:x:5002:carol "crowd:x:5003:$(seq -s, -f member%g 30000)" >>/run/group
 		sed -Ei "s/^(passwd|group):.*/\1: compat/" /etc/nsswitch.conf'
 }

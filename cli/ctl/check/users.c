@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosixctl check: finds users whose UID differs between nodes, and UIDs that belong to different
- * users. Both matter because jobs and files carry the UID, not the name.
+ * users. Both matter because jobs and files carry the UID, not the name. Also finds the nodes that
+ * do not admit users strictly.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -118,6 +119,22 @@ static void judge_uids(json_t *names, json_t *numbers, struct findings *f)
 	add_rest(f, count, "UIDs that different users share");
 }
 
+static void judge_strictness(const struct checked_node *nodes, size_t count, struct findings *f)
+{
+	struct node_names lenient = {0};
+
+	for (size_t i = 0; i < count; i++)
+		if (json_is_false(json_object_get(nodes[i].report, "strict")))
+			names_add(&lenient, nodes[i].name);
+	if (lenient.count)
+		finding_add(f, "users", true,
+			    format_text("on %s, a program in a sandbox can leave it through a job, "
+					"and PAM has no say",
+					lenient.text),
+			    format_text("set \"strict = yes\" under [users] in mosixd.conf there, "
+					"and run: systemctl reload mosixd"));
+}
+
 void judge_users(const struct checked_node *nodes, size_t count, struct findings *f)
 {
 	json_t *names = json_object(), *numbers = json_object();
@@ -125,6 +142,7 @@ void judge_users(const struct checked_node *nodes, size_t count, struct findings
 	collect_users(nodes, count, names, numbers);
 	judge_user_names(names, f);
 	judge_uids(names, numbers, f);
+	judge_strictness(nodes, count, f);
 	json_decref(names);
 	json_decref(numbers);
 }

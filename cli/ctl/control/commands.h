@@ -7,6 +7,7 @@
 
 /* These have a file each. */
 int ctl_checkpoint(struct ctl *ctl);
+int ctl_end_user(struct ctl *ctl);
 int ctl_kill(struct ctl *ctl);
 int ctl_migrate(struct ctl *ctl);
 int ctl_wait(struct ctl *ctl);

@@ -26,7 +26,7 @@ Mosix__Request job_choice_request(const struct ctl *ctl)
 	return q;
 }
 
-static int64_t find_uid(const char *user)
+int64_t job_choice_find_uid(const char *user)
 {
 	/* cppcheck-suppress getpwnamCalled ; mosixctl has one thread */
 	const struct passwd *pw = getpwnam(user);
@@ -42,7 +42,7 @@ static bool is_match(const struct ctl *ctl, int64_t uid, const Mosix__JobRow *ro
 
 int job_choice_filter(const struct ctl *ctl, Mosix__Reply *ps)
 {
-	const int64_t uid = ctl->user ? find_uid(ctl->user) : geteuid();
+	const int64_t uid = ctl->user ? job_choice_find_uid(ctl->user) : geteuid();
 	size_t kept = 0;
 
 	if (uid < 0)

@@ -15,6 +15,8 @@ struct job_choice {
 	size_t signalled_count;
 };
 
+/* Returns the UID for a name or a number, or a negative value. */
+int64_t job_choice_find_uid(const char *user);
 /* Returns the OP_PS that the options call for. */
 Mosix__Request job_choice_request(const struct ctl *ctl);
 /* Removes the jobs that do not match the options from @ps. Returns 0 or an exit status. */

@@ -32,6 +32,7 @@
 #include "daemon/home/saved/family_save.h"
 #include "daemon/home/start/arguments.h"
 #include "daemon/home/start/caller_limits.h"
+#include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
@@ -164,7 +165,8 @@ int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct e
 		return err_set(e, -EINVAL, "This request is not valid");
 	if (job_spec_inherit(m, bundle, e) < 0 || check_bytes(c, m->spec, e) < 0 ||
 	    job_take_scheduling(c, m, e) < 0 || job_spec_check(c, m->spec, e) < 0 ||
-	    family_admit(c, m, e) < 0 || job_spec_default_network(c->d, m, e) < 0)
+	    job_admit_caller(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
+	    job_spec_default_network(c->d, m, e) < 0)
 		return -EINVAL;
 	choose_ipc(m);
 	if (bind_to_private_mounts(c->d, m->spec, e) < 0)

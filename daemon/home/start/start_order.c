@@ -26,6 +26,7 @@
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/start/arguments.h"
+#include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/mfs/barrier.h"
@@ -301,14 +302,25 @@ static int lock_to_own_nfs(struct job *j)
 }
 
 /* Another node must first see the earlier changes to this node's files (daemon/mfs/barrier.h). */
+static bool awaits_barrier(const struct job *j)
+{
+	return j->copy.node != j->d->config.self &&
+	       mfs_barrier_polling(j->d, on_barrier_passed, j->id, j->copy.gen);
+}
+
+static void on_admitted(struct job *j)
+{
+	if (!awaits_barrier(j))
+		on_barrier_passed(j->d, j->id, j->copy.gen);
+}
+
 int job_send_start(struct job *j)
 {
 	const int r = lock_to_own_nfs(j);
 
 	if (r < 0)
 		return r;
-	if (j->copy.node != j->d->config.self &&
-	    mfs_barrier_polling(j->d, on_barrier_passed, j->id, j->copy.gen))
+	if (job_admission_wait(j, on_admitted) || awaits_barrier(j))
 		return 0;
 	if (link_wait(nodes_find(j->d, j->copy.node), on_start_is_due, j->id, j->copy.gen))
 		return 0;

@@ -453,6 +453,32 @@ static void test_fds_in_order(void **state)
 }
 
 /* The last of a large frame's bytes come long after its descriptor. */
+/* The last frame has emptied the buffer when it is put back. */
+static void test_unread_frames_come_again(void **state)
+{
+	_cleanup_(pair_done) struct pair p = make_pair();
+	_cleanup_fd_ int sent = make_marked("mark");
+	struct chan_frame f;
+
+	for (uint16_t i = 0; i < 4; i++)
+		assert_int_equal(chan_send(p.a, i, "body", 4, i % 2 ? sent : -1), 0);
+	assert_int_equal(chan_flush(p.a, 1000), 0);
+	for (uint16_t i = 0; i < 4; i++) {
+		_cleanup_fd_ int fd = -1;
+
+		assert_int_equal(chan_recv(p.b, &f, 1000), 1);
+		chan_unread(p.b, &f);
+		chan_release_buffers(p.b);
+		assert_int_equal(chan_process(p.b), 0);
+		assert_int_equal(chan_next(p.b, &f), 1);
+		assert_int_equal(f.type, i);
+		assert_memory_equal(f.body, "body", 4);
+		fd = chan_take_fd(p.b);
+		assert_int_equal(fd >= 0, i % 2);
+	}
+	assert_int_equal(chan_next(p.b, &f), 0);
+}
+
 static void test_fd_with_large_frame(void **state)
 {
 	static uint8_t body[900 << 10];
@@ -549,6 +575,7 @@ int main(void)
 		cmocka_unit_test(test_bad_headers),
 		cmocka_unit_test(test_cut_while_sending),
 		cmocka_unit_test(test_fds_in_order),
+		cmocka_unit_test(test_unread_frames_come_again),
 		cmocka_unit_test(test_fd_with_large_frame),
 		cmocka_unit_test(test_untaken_fds_are_closed),
 		cmocka_unit_test(test_fd_flood),

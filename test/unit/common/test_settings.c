@@ -107,6 +107,10 @@ static void test_conf_units_and_words(void **state)
 		load_conf("[balance]\nresidency = 2m30s\nmemory_reserve = 0.5Gi\n", &c, &e), 0);
 	assert_int_equal(c.residency, 150);
 	assert_int_equal(c.memory_reserve, 512);
+	assert_int_equal(load_conf("[Users]\nAllow = alice,bob ,%lab  @x 1003,\n", &c, &e), 0);
+	assert_string_equal(c.allowed_users, "alice,bob,@lab,@x,1003");
+	assert_int_equal(load_conf("[users]\nallow = *\n", &c, &e), -EINVAL);
+	assert_int_equal(load_conf("[users]\nallow = @ lab\n", &c, &e), -EINVAL);
 	assert_int_equal(load_conf("[guests]\nclasses = All\n", &c, &e), 0);
 	assert_int_equal(c.guest_classes, 0xff);
 	assert_int_equal(load_conf("[guests]\nclasses = none\n", &c, &e), 0);

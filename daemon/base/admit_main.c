@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * mosix-admit checks one user's account for daemon/base/admission.h, and sends an Admission to
+ * descriptor 3. It stays root, because only root may read when an account expires.
+ *
+ *	mosix-admit UID strict|lenient ALLOWED-USER,... DOUBTED-GID,...
+ */
+#include <errno.h>
+#include <grp.h>
+#include <limits.h>
+#include <pwd.h>
+#include <security/pam_appl.h>
+#include <shadow.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/net/message.h"
+#include "common/number.h"
+#include "common/version.h"
+#include "proto/mosix.pb-c.h"
+
+#define DAEMON_FD 3
+#define LOOKUP_SECONDS 60
+#define DAY_SECONDS 86400
+
+static gid_t groups[NGROUPS_MAX];
+
+static bool has_expired(const char *name)
+{
+	/* cppcheck-suppress getspnamCalled ; the program has one thread */
+	const struct spwd *s = getspnam(name);
+
+	return s && s->sp_expire > 0 && time(NULL) / DAY_SECONDS >= s->sp_expire;
+}
+
+/* Nobody could answer a question, and the modules log their messages too. */
+static int ignore_messages(int count, const struct pam_message **messages,
+			   struct pam_response **ret, void *data)
+{
+	for (int i = 0; i < count; i++)
+		if (messages[i]->msg_style != PAM_ERROR_MSG &&
+		    messages[i]->msg_style != PAM_TEXT_INFO)
+			return PAM_CONV_ERR;
+	*ret = calloc((size_t)count, sizeof(**ret));
+	return *ret ? PAM_SUCCESS : PAM_BUF_ERR;
+}
+
+/* Returns PAM_SUCCESS or another code of PAM. */
+static int ask_pam(const char *name)
+{
+	static const struct pam_conv conversation = {.conv = ignore_messages};
+	pam_handle_t *pam;
+	int r = pam_start("mosix", name, &conversation, &pam);
+
+	if (r != PAM_SUCCESS)
+		return r;
+	r = pam_set_item(pam, PAM_TTY, "mosix"); /* the origin for pam_access */
+	if (r == PAM_SUCCESS)
+		r = pam_acct_mgmt(pam, PAM_SILENT);
+	pam_end(pam, r);
+	/* A job that has waited for a week shall not fail because a password is due. */
+	return r == PAM_NEW_AUTHTOK_REQD ? PAM_SUCCESS : r;
+}
+
+static bool has_group(const Mosix__Admission *a, int64_t gid)
+{
+	for (size_t i = 0; i < a->n_groups; i++)
+		if (a->groups[i] == gid)
+			return true;
+	return false;
+}
+
+static bool is_member(const Mosix__Admission *a, const char *group)
+{
+	/* cppcheck-suppress getgrnamCalled ; the program has one thread */
+	const struct group *g = getgrnam(group);
+
+	return has_group(a, g ? g->gr_gid : number_parse(group, 0, UINT32_MAX));
+}
+
+/* @name is NULL for a user without an account. Changes @list. */
+static bool is_allowed(char *list, uint32_t uid, const char *name, const Mosix__Admission *a)
+{
+	char *save;
+
+	if (!*list)
+		return true;
+	for (char *word = strtok_r(list, ",", &save); word; word = strtok_r(NULL, ",", &save)) {
+		if (*word == '@' && is_member(a, word + 1))
+			return true;
+		if ((name && !strcmp(word, name)) || number_parse(word, 0, UINT32_MAX) == uid)
+			return true;
+	}
+	return false;
+}
+
+/* Fills @a, and sets *@ret_name if there is an account. Returns false if nobody can tell. */
+static bool find_account(uint32_t uid, Mosix__Admission *a, char **ret_name)
+{
+	static char strings[64 << 10];
+	struct passwd account, *found = NULL;
+	const int error = getpwuid_r(uid, &account, strings, sizeof(strings), &found);
+	int count = NGROUPS_MAX;
+
+	if (!found)
+		return !error || error == ENOENT || error == ESRCH;
+	if (getgrouplist(account.pw_name, account.pw_gid, groups, &count) < 0)
+		return false;
+	a->has_gid = true;
+	a->gid = account.pw_gid;
+	a->groups = groups;
+	a->n_groups = (size_t)count;
+	*ret_name = account.pw_name;
+	return true;
+}
+
+/* getgrouplist() reports no outage of a directory service, but then its groups are unknown too. */
+static void find_lost_groups(char *list, Mosix__Admission *a)
+{
+	static uint32_t lost[NGROUPS_MAX];
+	char *save;
+
+	a->lost_groups = lost;
+	for (char *word = strtok_r(list, ",", &save); word; word = strtok_r(NULL, ",", &save)) {
+		const int64_t gid = number_parse(word, 0, UINT32_MAX);
+
+		/* cppcheck-suppress getgrgidCalled ; the program has one thread */
+		if (gid >= 0 && !has_group(a, gid) && getgrgid((gid_t)gid) &&
+		    a->n_lost_groups < NGROUPS_MAX)
+			lost[a->n_lost_groups++] = (uint32_t)gid;
+	}
+}
+
+static bool judge(uint32_t uid, bool is_strict, char *list, Mosix__Admission *a)
+{
+	char *name = NULL;
+	int r;
+
+	if (!find_account(uid, a, &name))
+		return false;
+	if (!is_allowed(list, uid, name, a)) {
+		a->refusal = (char *)"[users] allow in its mosixd.conf does not name that user";
+		return true;
+	}
+	if (name && has_expired(name)) {
+		a->refusal = (char *)"the account has expired there";
+		return true;
+	}
+	r = name && is_strict ? ask_pam(name) : PAM_SUCCESS;
+	if (r != PAM_SUCCESS)
+		a->refusal = (char *)"PAM refuses the account there (see /etc/pam.d/mosix)";
+	return r != PAM_AUTHINFO_UNAVAIL;
+}
+
+static bool send_answer(const Mosix__Admission *a)
+{
+	_cleanup_(chan_freep) struct chan *c = NULL;
+	struct stream *s;
+
+	return stream_new_plain(&s, DAEMON_FD) >= 0 &&
+	       chan_new(&c, s, CHAN_FRAME_MAX, CHAN_FRAME_MAX) >= 0 &&
+	       msg_send(c, MOSIX__MSG_TYPE__MSG_NONE, &a->base, -1) >= 0 && chan_flush(c, -1) >= 0;
+}
+
+int main(int argc, char **argv)
+{
+	Mosix__Admission a = MOSIX__ADMISSION__INIT;
+	int64_t uid;
+
+	version_exit_if_asked(argc, argv);
+	uid = argc == 5 ? number_parse(argv[1], 0, UINT32_MAX) : -1;
+	if (uid < 0 || fd_set_cloexec(DAEMON_FD, true) < 0) {
+		fputs("mosix-admit is started by mosixd, not by hand\n", stderr);
+		return EXIT_FAILURE;
+	}
+	alarm(LOOKUP_SECONDS);
+	if (!judge((uint32_t)uid, !strcmp(argv[2], "strict"), argv[3], &a))
+		return EXIT_FAILURE;
+	find_lost_groups(argv[4], &a);
+	return send_answer(&a) ? EXIT_SUCCESS : EXIT_FAILURE;
+}
