@@ -34,6 +34,7 @@
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/identity.h"
+#include "daemon/cluster/link_room.h"
 #include "daemon/cluster/listener.h"
 #include "daemon/cluster/node_info.h"
 #include "daemon/cluster/nodes.h"
@@ -200,6 +201,7 @@ void mosixd_free(struct mosixd *d)
 	memory_guard_free(d);
 	jobs_cgroup_done();
 	guest_pool_free(d);
+	link_room_free(d);
 	nodes_free(d);
 	pending_requests_free(d);
 	admin_free(d);

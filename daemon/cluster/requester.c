@@ -10,6 +10,7 @@
 #include "common/fail_point.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/link_room.h"
 #include "daemon/cluster/nodes.h"
 
 /* Both leave room in their message for one more row. */
@@ -21,6 +22,12 @@ void request_answer(struct mosixd *d, const struct requester *who, Mosix__Reply 
 {
 	struct client *c;
 
+	if (who->node && !m->more && link_room_is_short(d, who->node, &m->base)) {
+		request_fail(d, who, EAGAIN,
+			     "the link to %s is too busy for this answer; try again",
+			     node_title(d, d->config.self));
+		return;
+	}
 	if (who->node) {
 		m->has_req = true;
 		m->req = who->req;

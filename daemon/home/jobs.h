@@ -85,8 +85,9 @@ struct job_start {
 	struct {
 		uint64_t epoch;
 		unsigned int seconds;
-	} wait;             /* for how long that link to its node has been up meanwhile */
-	bool lacked_memory; /* its node did not have the declared memory */
+		bool for_room; /* the order waits behind other starts, and no time counts */
+	} wait;                /* for how long that link to its node has been up meanwhile */
+	bool lacked_memory;    /* its node did not have the declared memory */
 };
 
 /* How the node of a starting job was chosen. */

@@ -32,8 +32,8 @@
 #include "mfsfuse/server/session/request_order.h"
 #include "mfsfuse/wire/start_thread.h"
 
-#define THREADS_MAX 512
-#define THREADS_SPARE 2 /* further idle threads exit after SILENCE_MS */
+#define THREADS_MAX 4608 /* the shares of nine users (request_put_aside()) */
+#define THREADS_SPARE 2  /* further idle threads exit after SILENCE_MS */
 #define THREAD_STACK (256u << 10)
 #define HANDSHAKE_MS 10000
 #define HANDSHAKES_MAX 64u /* connections in their handshake */
@@ -331,9 +331,34 @@ static int serve_in_turn(struct receiver *rx, struct request *rq, bool has_seque
 	return r;
 }
 
+/* Such a request may be from an earlier or a later connection, whose errors are not ours. */
+static int serve_aside(struct receiver *rx, uint32_t uid)
+{
+	struct request *rq;
+	int r = 0;
+
+	while ((rq = request_take_aside(rx->s, uid))) {
+		const int served = serve_in_turn(rx, rq, false);
+
+		if (served < 0 && rq->conn_number == rx->number)
+			r = served;
+		request_free(rq);
+	}
+	return r;
+}
+
+static bool try_put_aside(struct request *rq)
+{
+	if (rq->h.flags & MFS_FLAG_BEHIND || !op_can_be_put_aside(rq->h.op))
+		return false;
+	order_wait(rq);
+	return request_put_aside(rq);
+}
+
 static int take_requests(struct receiver *rx)
 {
 	struct request *batch[BATCH_MAX];
+	uint32_t uids[BATCH_MAX];
 	size_t count = 0;
 	int r;
 
@@ -347,12 +372,18 @@ static int take_requests(struct receiver *rx)
 		conn_shut(rx->conn);
 	/* Rearm even after an error: each thread wakes the next one, so that all of them exit. */
 	(void)arm(rx, EPOLL_CTL_MOD);
+	if (r == 0 && count == 1 && try_put_aside(batch[0]))
+		return 0;
 	for (size_t i = 0; i < count; i++) {
 		if (r == 0)
 			r = serve_in_turn(rx, batch[i], i + 1 < count);
+		uids[i] = batch[i]->h.uid;
 		order_leave(batch[i]);
 		request_free(batch[i]);
 	}
+	for (size_t i = 0; i < count; i++)
+		if (serve_aside(rx, uids[i]) < 0)
+			r = -ECONNRESET;
 	return r;
 }
 

@@ -12,6 +12,7 @@
 #include "common/log.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/link_room.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy.h"
@@ -178,7 +179,7 @@ static void on_start_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 		j->start.wait.epoch = n->link_epoch;
 		j->start.wait.seconds = 0;
 	}
-	if (++j->start.wait.seconds < START_SECONDS)
+	if (j->start.wait.for_room || ++j->start.wait.seconds < START_SECONDS)
 		return;
 	ev_timer_stop(loop, w);
 	snprintf(text, sizeof(text), "%s did not start the job within %u s; try another node",
@@ -273,6 +274,7 @@ static void on_start_is_due(struct mosixd *d, uint64_t job, uint64_t gen)
 
 	if (!j || job_has_ended(j) || j->copy.gen != gen)
 		return;
+	j->start.wait.for_room = false;
 	/* Without a link the kill went nowhere, and no node reports a copy that it never got. */
 	if (j->life.is_killed) {
 		if (job_is_starting(j))
@@ -284,12 +286,28 @@ static void on_start_is_due(struct mosixd *d, uint64_t job, uint64_t gen)
 		on_send_failed(j, r);
 }
 
+static bool awaits_room(struct job *j)
+{
+	j->start.wait.for_room =
+		link_room_wait(j->d, j->copy.node, j->spec->uid, job_arguments_bytes(j->spec),
+			       on_start_is_due, j->id, j->copy.gen);
+	return j->start.wait.for_room;
+}
+
+static void on_link_works(struct mosixd *d, uint64_t job, uint64_t gen)
+{
+	struct job *j = jobs_find(d, job);
+
+	if (j && j->copy.gen == gen && !awaits_room(j))
+		on_start_is_due(d, job, gen);
+}
+
 static void on_barrier_passed(struct mosixd *d, uint64_t job, uint64_t gen)
 {
 	const struct job *j = jobs_find(d, job);
 
-	if (j && !link_wait(nodes_find(d, j->copy.node), on_start_is_due, job, gen))
-		on_start_is_due(d, job, gen);
+	if (j && !link_wait(nodes_find(d, j->copy.node), on_link_works, job, gen))
+		on_link_works(d, job, gen);
 }
 
 /* After a move the job would use home's mount, which may miss its new files for a minute. */
@@ -322,7 +340,8 @@ int job_send_start(struct job *j)
 		return r;
 	if (job_admission_wait(j, on_admitted) || awaits_barrier(j))
 		return 0;
-	if (link_wait(nodes_find(j->d, j->copy.node), on_start_is_due, j->id, j->copy.gen))
+	if (link_wait(nodes_find(j->d, j->copy.node), on_link_works, j->id, j->copy.gen) ||
+	    awaits_room(j))
 		return 0;
 	return send_start(j);
 }

@@ -13,6 +13,7 @@
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/delegation/write_behind.h"
+#include "mfsfuse/server/files/file_shares.h"
 #include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/session/pins.h"
 #include "mfsfuse/server/sharing/running_programs.h"
@@ -34,6 +35,7 @@ static void served_file_free(struct session *s, struct served_file *f)
 	}
 	program_use_free(f->program, f->fd);
 	writer_close(f->writer, f->fd);
+	file_shares_return(f->uid);
 	pthread_mutex_lock(&s->lock);
 	if (f->prev)
 		DL_DELETE(s->closing, f);
@@ -49,13 +51,15 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 	struct statx st = {0};
 	bool added;
 
-	if (!f) {
+	if (!f || !file_shares_take(n->uid)) {
+		free(f);
 		writer_close(n->writer, n->fd);
 		return -ENOMEM;
 	}
 	if (n->may_map)
 		writer_allow_mapping(n->writer, n->fd, node);
 	f->id = id;
+	f->uid = n->uid;
 	f->node = *node;
 	f->fd = n->fd;
 	f->flock_fd = n->fd;

@@ -18,6 +18,7 @@ struct new_file {
 	bool may_map;          /* the client lets programs map it */
 	uint64_t grants;       /* the grants in the reply */
 	uint32_t absent_ms;    /* for how long the client has had no connection */
+	uint32_t uid;          /* of the opener; 0 after an upgrade */
 };
 
 /*

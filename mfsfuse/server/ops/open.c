@@ -209,7 +209,7 @@ int op_open(struct request *rq, struct reply *rp)
 	put_first_bytes(rq, fd, rp);
 	return served_file_add(rq->s, rq->h.file, &rq->h.node,
 			       &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
-						  may_map(rq, rp), rp->h.b, 0});
+						  may_map(rq, rp), rp->h.b, 0, rq->h.uid});
 }
 
 static int add_open_file(struct request *rq, int fd, int flags)
@@ -221,7 +221,7 @@ static int add_open_file(struct request *rq, int fd, int flags)
 	recall_for_open(rq, fd, writer);
 	return served_file_add(rq->s, rq->h.file, &rq->h.node,
 			       &(struct new_file){fd, flags, writer, rq->h.c != MFS_MAP_REFUSED, 0,
-						  (uint32_t)rq->h.b});
+						  (uint32_t)rq->h.b, rq->h.uid});
 }
 
 /*
@@ -363,7 +363,7 @@ static int add_created_file(const struct creation *c, struct reply *rp, int dir,
 	records_grant(rq, dir, fd, &a.fh, rp);
 	return served_file_add(rq->s, rq->h.file, &a.fh,
 			       &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
-						  may_map(rq, rp), rp->h.b, 0});
+						  may_map(rq, rp), rp->h.b, 0, rq->h.uid});
 }
 
 static void creation_end(struct creation *c)

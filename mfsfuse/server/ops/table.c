@@ -8,6 +8,7 @@
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/files/exports.h"
+#include "mfsfuse/server/files/file_shares.h"
 #include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/inotify/file_events.h"
 #include "mfsfuse/server/ops/handlers.h"
@@ -23,6 +24,8 @@ enum {
 	NO_REPLY = 1,
 	ONCE = 2,    /* a second run would fail or have another effect */
 	NO_USER = 4, /* concerns only the session, and must not wait for the user database */
+	OPENS = 8,   /* adds an open file */
+	LOCKS = 16,  /* may wait for a lock, or end such a wait */
 };
 
 static int op_ping(struct request *rq, struct reply *rp)
@@ -58,11 +61,11 @@ static const struct {
 	[MFS_OP_REMOVE] = {"remove", op_remove, ONCE},
 	[MFS_OP_RMDIR] = {"rmdir", op_rmdir, ONCE},
 	[MFS_OP_RENAME] = {"rename", op_rename, ONCE},
-	[MFS_OP_OPEN] = {"open", op_open, ONCE},
-	[MFS_OP_CREATE] = {"create", op_create, ONCE},
-	[MFS_OP_TMPFILE] = {"tmpfile", op_tmpfile, ONCE},
-	[MFS_OP_REOPEN] = {"reopen", op_reopen, 0},
-	[MFS_OP_OPENDIR] = {"opendir", op_opendir, ONCE},
+	[MFS_OP_OPEN] = {"open", op_open, ONCE | OPENS},
+	[MFS_OP_CREATE] = {"create", op_create, ONCE | OPENS},
+	[MFS_OP_TMPFILE] = {"tmpfile", op_tmpfile, ONCE | OPENS},
+	[MFS_OP_REOPEN] = {"reopen", op_reopen, OPENS},
+	[MFS_OP_OPENDIR] = {"opendir", op_opendir, ONCE | OPENS},
 	[MFS_OP_RELEASE] = {"release", op_release, NO_USER},
 	[MFS_OP_READ] = {"read", op_read, 0},
 	[MFS_OP_WRITE] = {"write", op_write, ONCE},
@@ -86,8 +89,8 @@ static const struct {
 	[MFS_OP_EVENTS] = {"events", op_events, 0},
 	[MFS_OP_HASHES] = {"hashes", op_hashes, 0},
 	[MFS_OP_GETLK] = {"getlk", op_getlk, 0},
-	[MFS_OP_SETLK] = {"setlk", op_setlk, 0},
-	[MFS_OP_FLOCK] = {"flock", op_flock, 0},
+	[MFS_OP_SETLK] = {"setlk", op_setlk, LOCKS},
+	[MFS_OP_FLOCK] = {"flock", op_flock, LOCKS},
 	[MFS_OP_OFFER_LOCKS] = {"offer_locks", op_offer_locks, ONCE},
 	[MFS_OP_JOIN_LOCKS] = {"join_locks", op_join_locks, ONCE},
 	[MFS_OP_WITNESS] = {"witness", op_witness, 0},
@@ -105,6 +108,19 @@ bool op_has_reply(uint16_t op)
 bool op_must_run_once(uint16_t op)
 {
 	return op < MFS_OP_END && ops[op].flags & ONCE;
+}
+
+bool op_can_be_put_aside(uint16_t op)
+{
+	return op < MFS_OP_END && !(ops[op].flags & (NO_REPLY | NO_USER | LOCKS));
+}
+
+static int check_share(const struct request *rq)
+{
+	if (!(ops[rq->h.op].flags & OPENS))
+		return 0;
+	return file_shares_check(rq->h.uid,
+				 rq->h.op == MFS_OP_REOPEN || rq->h.flags & MFS_FLAG_RECORD);
 }
 
 static void count_bytes(const struct request *rq, const struct reply *rp)
@@ -146,6 +162,8 @@ int request_run(struct request *rq, struct reply *rp)
 	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);
 	if (r == 0)
 		r = record_check(rq);
+	if (r == 0)
+		r = check_share(rq);
 	if (r == 0)
 		r = ops[rq->h.op].run(rq, rp);
 	record_note(rq, rp, r);

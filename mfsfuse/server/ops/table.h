@@ -21,6 +21,8 @@ bool op_has_reply(uint16_t op);
 /* Returns the operation's name for statistics, or NULL if there is no such operation. */
 const char *op_name(uint16_t op);
 uint64_t op_count(uint16_t op);
+/* False for operations that no request of the same user may hold up (request_put_aside()). */
+bool op_can_be_put_aside(uint16_t op);
 /* True if the operation must not run twice, so that its reply has to be cached. */
 bool op_must_run_once(uint16_t op);
 

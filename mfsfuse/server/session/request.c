@@ -4,12 +4,16 @@
 
 #include <signal.h>
 #include <unistd.h>
+#include <utlist.h>
 
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/session/cached_replies.h"
 
-#define WAITING_MAX 400u /* well below the thread limit of a connection */
+/* These leave room below the thread limit of a connection (receiver.c). */
+#define USER_THREADS_MAX 512u
+#define USER_WAITING_MAX 400u
+#define WAITING_MAX (8 * USER_WAITING_MAX)
 #define CANCEL_TRIES 1000
 
 int request_begin(struct session *s, struct request *rq, struct reply *rp)
@@ -42,6 +46,38 @@ void request_end(struct session *s, struct request *rq, struct reply *rp, bool r
 	HASH_DEL(s->in_flight, rq);
 	if (runs_once)
 		cached_replies_add(s, &rp->h, rp->out.data, rp->out.len);
+}
+
+/* Needs the session's lock. */
+static bool has_reached(const struct request *rq, bool only_waiting, unsigned int max)
+{
+	unsigned int count = 0;
+
+	if (HASH_COUNT(rq->s->in_flight) < max)
+		return false;
+	for (const struct request *other = rq->s->in_flight; other; other = other->hh.next)
+		count += other->h.uid == rq->h.uid && (other->waiting || !only_waiting);
+	return count >= max;
+}
+
+bool request_put_aside(struct request *rq)
+{
+	LOCK_SCOPE(&rq->s->lock);
+	if (!has_reached(rq, false, USER_THREADS_MAX))
+		return false;
+	DL_APPEND(rq->s->aside, rq);
+	return true;
+}
+
+struct request *request_take_aside(struct session *s, uint32_t uid)
+{
+	struct request *rq;
+
+	LOCK_SCOPE(&s->lock);
+	DL_SEARCH_SCALAR(s->aside, rq, h.uid, uid);
+	if (rq)
+		DL_DELETE(s->aside, rq);
+	return rq;
 }
 
 int request_become(const struct request *rq)
@@ -84,7 +120,7 @@ int request_wait_begin(struct request *rq)
 	LOCK_SCOPE(&rq->s->lock);
 	if (rq->cancelled)
 		return -EINTR;
-	if (rq->s->lock_waiters >= WAITING_MAX)
+	if (rq->s->lock_waiters >= WAITING_MAX || has_reached(rq, true, USER_WAITING_MAX))
 		return -ENOLCK;
 	rq->s->lock_waiters++;
 	rq->waiting = true;

@@ -32,9 +32,9 @@ struct request {
 	/* Protected by the session's lock. */
 	uint64_t conn_number; /* the connection on which it came last gets the reply */
 	bool cancelled;
-	bool waiting;    /* blocked on a file lock: a signal may wake its thread */
-	bool is_ordered; /* this and the next three lines belong to request_order.c */
-	struct request *prev, *next;
+	bool waiting;                /* blocked on a file lock: a signal may wake its thread */
+	bool is_ordered;             /* this and the next three lines belong to request_order.c */
+	struct request *prev, *next; /* afterwards also for the session's `aside` */
 	const struct request *waits_for;
 	pthread_cond_t turn;
 	UT_hash_handle hh;
@@ -59,6 +59,14 @@ struct reply {
 int request_begin(struct session *s, struct request *rq, struct reply *rp);
 /* Ends a request that has run, and caches its reply if it @runs_once. */
 void request_end(struct session *s, struct request *rq, struct reply *rp, bool runs_once);
+
+/*
+ * A user's requests can block for long, as at a lease, so each user has a share of the session's
+ * threads. Returns true, and takes @rq, if that share is in use. @rq must not be in the order.
+ */
+bool request_put_aside(struct request *rq);
+/* Returns the next such request of @uid, or NULL. A thread asks this after each request. */
+struct request *request_take_aside(struct session *s, uint32_t uid);
 
 /*
  * Makes the thread act as the request's user until the next credentials_raise(). Note that

@@ -16,6 +16,7 @@ struct writer;
 struct served_file {
 	uint64_t id;
 	struct mfs_fh node;
+	uint32_t uid; /* against whose share it counts */
 	int fd;
 	int flags;
 	bool dir;

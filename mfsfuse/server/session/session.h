@@ -53,6 +53,7 @@ struct session {
 	struct served_file *files;
 	struct served_file *closing; /* released, but their descriptors are still open */
 	struct lock_owner *lock_owners;
+	struct request *aside;          /* see request_put_aside() */
 	unsigned int lock_waiters;      /* requests that wait for a lock */
 	struct pin *pins, *pins_by_use; /* see session/pins.h */
 	struct events *events;          /* the client's inotify watches, or NULL (file_events.c) */
