@@ -134,7 +134,7 @@ lab_need() {
 		wait_for 20 no_link_down || exit 1
 	fi
 	each_node_up sh -c "rm -rf /run/mosix-fail; $forget_settings; $forget_controls" \
-		"$(<"$test_dir/../../conf/mosixd.conf")" >/dev/null
+		"$(<"${lab_command%/*}/../../conf/mosixd.conf")" >/dev/null
 	! lab sh n1 test -d /var/log/sanitizers || {
 		sanitizers=yes
 		each_node_up sh -c 'rm -f /var/log/sanitizers/*; journalctl -q --rotate --vacuum-time=1s'
