@@ -96,8 +96,8 @@ is recovered, at its home and on its node, and when it moves to a node other tha
 always admitted, and an account that has expired never is. A user needs no account on other nodes
 than home. Running jobs go on; *mosixctl end-user* ends them.
 
-A job that waits, is parked or has been lost stays so while its home refuses its user. A job of the
-queue or an *--on-end* command starts without the groups that its user has lost meanwhile. A change
+A job that waits, is parked or has been lost stays so while its home refuses its user. A detached job
+of the queue or an *--on-end* command starts without the groups that its user has lost meanwhile. A change
 in /etc/passwd, /etc/shadow or /etc/group applies at once, and any other within a minute or at a
 reload. While the user database does not answer, its last answer applies.
 

@@ -81,8 +81,7 @@ static int client_check(struct conn *conn, uint16_t type, uint32_t len)
 
 static bool awaits_admission(const struct client *c)
 {
-	admission_doubt_groups(c->d,
-			       &(struct file_user){c->uid, c->gid, c->groups, c->group_count});
+	admission_doubt_groups(&(struct file_user){c->uid, c->gid, c->groups, c->group_count});
 	return admission_is_pending(c->d, c->uid);
 }
 

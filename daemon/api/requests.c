@@ -186,11 +186,17 @@ int requests_on_guest_check_result(struct mosixd *d, uint32_t from, Mosix__Guest
 	return 0;
 }
 
+static bool is_stopped_by_root(const struct job *j)
+{
+	return j && j->spec->frozen_by_root &&
+	       (job_is_frozen(j, LIFE_FROZEN_BY_USER) || job_is_parking(j));
+}
+
 /* Notes who freezes or parks @j. Returns false, after an answer, if @op would undo root's order. */
 static bool respects_root(struct job *j, const struct requester *who, Mosix__RequestOp op)
 {
-	const bool is_frozen = job_is_frozen(j, LIFE_FROZEN_BY_USER) || job_is_parking(j);
-	const bool is_roots = is_frozen && j->spec->frozen_by_root;
+	const bool is_roots =
+		is_stopped_by_root(j) || is_stopped_by_root(jobs_find(j->d, j->spec->parent));
 	struct err e;
 
 	if (op == MOSIX__REQUEST_OP__OP_FREEZE || op == MOSIX__REQUEST_OP__OP_PARK)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <uthash.h>
 
@@ -45,7 +46,7 @@ struct user {
 	/* The last lookup that is over. */
 	int64_t expires_ms;
 	uint64_t state;
-	bool was_slow; /* or has failed; nobody waits for the next one, then */
+	int64_t slow_until_ms; /* it was slow or has failed, so nobody waits for the next one */
 	UT_hash_handle hh;
 };
 
@@ -85,6 +86,20 @@ static void stop_lookup(struct user *u)
 	process_close(&u->process);
 }
 
+/* Waits for several users add up on a peer link. */
+static void add_delay(int64_t now, int64_t ms)
+{
+	static int64_t sum_ms, since_ms;
+
+	if (now - since_ms >= VALID_MS) {
+		sum_ms = 0;
+		since_ms = now;
+	}
+	sum_ms += MAX(ms, 0);
+	if (sum_ms >= PATIENCE_MS)
+		slow_until_ms = now + VALID_MS;
+}
+
 /* Takes @answer, which is NULL if the lookup has failed. */
 static void end_lookup(struct user *u, Mosix__Admission *answer)
 {
@@ -92,9 +107,9 @@ static void end_lookup(struct user *u, Mosix__Admission *answer)
 
 	stop_lookup(u);
 	u->is_due = false;
-	u->was_slow = !answer || now - u->asked_ms > PATIENCE_MS;
-	if (u->was_slow)
-		slow_until_ms = now + VALID_MS;
+	if (!answer || now - u->asked_ms > PATIENCE_MS)
+		slow_until_ms = u->slow_until_ms = now + VALID_MS;
+	add_delay(now, now - u->asked_ms - SHORT_PATIENCE_MS);
 	u->state = u->asked_state;
 	u->expires_ms = now + (answer ? VALID_MS : RETRY_MS);
 	u->renews_ms = now + (answer ? RENEW_MS : RETRY_MS);
@@ -197,33 +212,49 @@ static struct user *look_up(struct mosixd *d, uint32_t uid)
 	return u;
 }
 
-/* Several users' waits add up on a peer link, so the first long one shortens the others. */
 static bool is_pending(struct user *u)
 {
 	const int64_t now = clock_ms();
 
-	if (!u || !u->is_due || u->was_slow || !is_outdated(u))
+	if (!u || !u->is_due || now < u->slow_until_ms || !is_outdated(u))
 		return false;
 	if (now - u->asked_ms >= PATIENCE_MS)
 		slow_until_ms = now + VALID_MS;
 	return now - u->asked_ms < (now < slow_until_ms ? SHORT_PATIENCE_MS : PATIENCE_MS);
 }
 
-static void add_doubt(struct user *u, uint32_t gid)
+static bool contains(const uint32_t *list, size_t count, uint32_t gid)
 {
-	for (size_t i = 0; i < u->doubt_count; i++)
-		if (u->doubts[i] == gid)
-			return;
-	if (u->doubt_count < DOUBTS_MAX)
-		(void)ARRAY_APPEND(u->doubts, ARRAY_NO_CAPACITY, u->doubt_count, gid);
+	for (size_t i = 0; i < count; i++)
+		if (list[i] == gid)
+			return true;
+	return false;
 }
 
-void admission_doubt_groups(struct mosixd *d, const struct file_user *who)
+void admission_doubt_groups(const struct file_user *who)
 {
-	struct user *u = who->uid ? get_user(d, who->uid) : NULL;
+	struct user *u = find_user(who->uid);
+	const Mosix__Admission *a = admission_account(who->uid);
 
-	for (size_t i = 0; u && i <= who->group_count; i++)
-		add_doubt(u, i ? who->groups[i - 1] : who->gid);
+	for (size_t i = 0; a && i <= who->group_count && u->doubt_count < DOUBTS_MAX; i++) {
+		const uint32_t gid = i ? who->groups[i - 1] : who->gid;
+
+		if (!contains(a->groups, a->n_groups, gid) &&
+		    !contains(u->doubts, u->doubt_count, gid))
+			(void)ARRAY_APPEND(u->doubts, ARRAY_NO_CAPACITY, u->doubt_count, gid);
+	}
+}
+
+bool admission_has_lost_group(uint32_t uid, uint32_t gid)
+{
+	const struct user *u = find_user(uid);
+	const Mosix__Admission *a = admission_account(uid);
+
+	if (!a || contains(a->groups, a->n_groups, gid))
+		return false;
+	/* A user can fill the list with subordinate IDs, and must gain nothing by that. */
+	return contains(a->lost_groups, a->n_lost_groups, gid) ||
+	       (u->doubt_count == DOUBTS_MAX && !contains(u->doubts, u->doubt_count, gid));
 }
 
 bool admission_is_pending(struct mosixd *d, uint32_t uid)

@@ -19,8 +19,10 @@
 struct file_user;
 struct mosixd;
 
-/* Makes the answer for @who say which of these groups the user has lost. That may outdate it. */
-void admission_doubt_groups(struct mosixd *d, const struct file_user *who);
+/* Call it before each admission_is_pending() for a user whose groups matter. */
+void admission_doubt_groups(const struct file_user *who);
+/* True if the database knows one of those groups, and no longer lists @uid in it. */
+bool admission_has_lost_group(uint32_t uid, uint32_t gid);
 /* True if the answer for @uid is under way; ask again soon. */
 bool admission_is_pending(struct mosixd *d, uint32_t uid);
 /*

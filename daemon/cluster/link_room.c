@@ -37,8 +37,12 @@ static struct ev_timer timer;
 static size_t backlog(struct mosixd *d, uint32_t node)
 {
 	const struct conn *link = node_conn(d, node);
+	const struct node *n = nodes_find(d, node);
 
-	return link ? chan_queued(link->chan) : 0;
+	if (link)
+		return chan_queued(link->chan);
+	/* What waits for a new link is sent or dropped within seconds. */
+	return n && n->link.queued ? BACKLOG_MAX : 0;
 }
 
 /* A large message must not push the link above the mark at which jobs' output pauses. */

@@ -60,8 +60,9 @@ pam_rule() {
 }
 step "PAM decides" pam_rule
 
+# LeakSanitizer spins for ever under a system call filter.
 service() { # PROPERTY COMMAND
-	root "systemd-run -q --pipe --wait --collect -p User=dora -p '$1' $2"
+	root "systemd-run -q --pipe --wait --collect -E ASAN_OPTIONS=detect_leaks=0 -p User=dora -p '$1' $2"
 }
 sandboxes() {
 	local says
@@ -144,6 +145,11 @@ roots_orders() {
 	root "mosixctl park $gate"
 	refused "only root can undo" dora "mosixctl migrate $gate n1"
 	dora "mosixctl kill -KILL $gate"
+	gate=$(dora 'mosix-run -d --spread --on n2 --send sleep sh -c "sleep 1000; exit"')
+	wait_for 10 root 'mosixctl ps --all --tree -o node | grep n2'
+	job=$(root 'mosixctl ps --all --tree -o job,node' | awk '$2 == "n2" { print $1 }')
+	root "mosixctl freeze $gate"
+	refused "only root can undo" dora "mosixctl migrate $job n1"
 }
 step "a user cannot undo root's freeze, park or priority" roots_orders
 

@@ -110,9 +110,7 @@ open_files() {
 step "leaked descriptors" open_files
 
 # Together they exceed what a link can queue.
-large_starts() {
-	local resets
-	resets=$(log_count n1 "Link to n2")
+many_starts() {
 	program alice many.py <<-'PY'
 		import subprocess
 		command = ["mosix-run", "-n", "n2", "true"] + ["m" * 100000] * 15
@@ -121,6 +119,12 @@ large_starts() {
 	lab net n2 rate 40mbit
 	alice 'python3 many.py' >"$test_tmp/started" 2>"$test_tmp/errors" &
 	wait_for 20 alice '[ $(mosixctl ps | grep -c starting) -ge 45 ]'
+}
+
+large_starts() {
+	local resets
+	resets=$(log_count n1 "Link to n2")
+	many_starts
 	bob 'mosix-run -n n2 true'
 	alice 'mosixctl ps' | grep starting >/dev/null
 	lab net n2 heal
@@ -129,3 +133,16 @@ large_starts() {
 	assert_eq "$(log_count n1 "Link to n2")" "$resets" "messages about the link"
 }
 step "large starts on a slow link; bob's start overtakes them, and the link holds" large_starts
+
+link_breaks() {
+	local resets port
+	resets=$(log_count n1 "Link to n2")
+	port=$(lab sh n1 ss -Htnp dst 10.77.0.2 | awk '/"mosixd"/ { sub(/.*:/, "", $4); print $4 }')
+	many_starts
+	lab sh n1 ss -Kt dst 10.77.0.2 sport = ":$port" >/dev/null
+	lab net n2 heal
+	wait_for 10 log_has n1 "Link to n2" "$resets"
+	wait $!
+	assert_eq "$(cat "$test_tmp/started" "$test_tmp/errors")" 60
+}
+step "... and if it breaks, they take the next one" link_breaks

@@ -41,23 +41,22 @@ static bool contains(const uint32_t *list, size_t count, uint32_t gid)
 	return false;
 }
 
-static bool has_lost(const Mosix__JobSpec *s, const Mosix__Admission *a, uint32_t gid)
+static bool has_lost(const Mosix__JobSpec *s, uint32_t gid)
 {
-	return a && s->user_is_listed && contains(a->lost_groups, a->n_lost_groups, gid) &&
+	return s->user_is_listed && admission_has_lost_group(s->uid, gid) &&
 	       !contains(s->session_groups, s->n_session_groups, gid);
 }
 
 static void drop_lost_groups(Mosix__JobSpec *s)
 {
-	const Mosix__Admission *a = admission_account(s->uid);
 	size_t kept = 0;
 
 	for (size_t i = 0; i < s->n_groups; i++)
-		if (!has_lost(s, a, s->groups[i]))
+		if (!has_lost(s, s->groups[i]))
 			s->groups[kept++] = s->groups[i];
 	s->n_groups = kept;
-	if (has_lost(s, a, s->gid))
-		s->gid = a->gid;
+	if (has_lost(s, s->gid))
+		s->gid = admission_account(s->uid)->gid;
 }
 
 static int note_session_groups(Mosix__JobSpec *s, struct err *e)
@@ -79,12 +78,10 @@ static int note_session_groups(Mosix__JobSpec *s, struct err *e)
 /* Saved processes come back with the groups that they had. */
 static int check_saved_groups(const Mosix__JobSpec *s, struct err *e)
 {
-	const Mosix__Admission *a = admission_account(s->uid);
-
 	for (size_t i = 0; i <= s->n_groups; i++) {
 		const uint32_t gid = i ? s->groups[i - 1] : s->gid;
 
-		if (has_lost(s, a, gid))
+		if (has_lost(s, gid))
 			return err_set(
 				e, -EPERM,
 				"the job is in group %u, and its user no longer is; it waits "
@@ -149,7 +146,7 @@ static bool awaits_answer(struct mosixd *d, const Mosix__JobSpec *s)
 {
 	const struct file_user user = job_spec_user(s);
 
-	admission_doubt_groups(d, &user);
+	admission_doubt_groups(&user);
 	return admission_is_pending(d, s->uid);
 }
 

@@ -274,7 +274,6 @@ static void on_start_is_due(struct mosixd *d, uint64_t job, uint64_t gen)
 
 	if (!j || job_has_ended(j) || j->copy.gen != gen)
 		return;
-	j->start.wait.for_room = false;
 	/* Without a link the kill went nowhere, and no node reports a copy that it never got. */
 	if (j->life.is_killed) {
 		if (job_is_starting(j))
@@ -286,11 +285,25 @@ static void on_start_is_due(struct mosixd *d, uint64_t job, uint64_t gen)
 		on_send_failed(j, r);
 }
 
+static void on_link_works(struct mosixd *d, uint64_t job, uint64_t gen);
+
+/* A link that has gone has no backlog either. */
+static void on_room(struct mosixd *d, uint64_t job, uint64_t gen)
+{
+	struct job *j = jobs_find(d, job);
+
+	if (!j || j->copy.gen != gen)
+		return;
+	j->start.wait.for_room = false;
+	if (!link_wait(nodes_find(d, j->copy.node), on_link_works, job, gen))
+		on_start_is_due(d, job, gen);
+}
+
 static bool awaits_room(struct job *j)
 {
 	j->start.wait.for_room =
 		link_room_wait(j->d, j->copy.node, j->spec->uid, job_arguments_bytes(j->spec),
-			       on_start_is_due, j->id, j->copy.gen);
+			       on_room, j->id, j->copy.gen);
 	return j->start.wait.for_room;
 }
 
