@@ -4,6 +4,8 @@
 #define MOSIX_COMMON_ARRAY_H
 
 #include <errno.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,6 +50,14 @@ static inline int array_reserve(void *array_pointer, size_t *capacity, size_t co
 	memcpy(array_pointer, &array, sizeof(array));
 	*capacity = room;
 	return 0;
+}
+
+static inline bool array_has_id(const uint32_t *ids, size_t count, uint32_t id)
+{
+	for (size_t i = 0; i < count; i++)
+		if (ids[i] == id)
+			return true;
+	return false;
 }
 
 #endif

@@ -223,14 +223,6 @@ static bool is_pending(struct user *u)
 	return now - u->asked_ms < (now < slow_until_ms ? SHORT_PATIENCE_MS : PATIENCE_MS);
 }
 
-static bool contains(const uint32_t *list, size_t count, uint32_t gid)
-{
-	for (size_t i = 0; i < count; i++)
-		if (list[i] == gid)
-			return true;
-	return false;
-}
-
 void admission_doubt_groups(const struct file_user *who)
 {
 	struct user *u = find_user(who->uid);
@@ -239,8 +231,8 @@ void admission_doubt_groups(const struct file_user *who)
 	for (size_t i = 0; a && i <= who->group_count && u->doubt_count < DOUBTS_MAX; i++) {
 		const uint32_t gid = i ? who->groups[i - 1] : who->gid;
 
-		if (!contains(a->groups, a->n_groups, gid) &&
-		    !contains(u->doubts, u->doubt_count, gid))
+		if (!array_has_id(a->groups, a->n_groups, gid) &&
+		    !array_has_id(u->doubts, u->doubt_count, gid))
 			(void)ARRAY_APPEND(u->doubts, ARRAY_NO_CAPACITY, u->doubt_count, gid);
 	}
 }
@@ -250,11 +242,11 @@ bool admission_has_lost_group(uint32_t uid, uint32_t gid)
 	const struct user *u = find_user(uid);
 	const Mosix__Admission *a = admission_account(uid);
 
-	if (!a || contains(a->groups, a->n_groups, gid))
+	if (!a || array_has_id(a->groups, a->n_groups, gid))
 		return false;
 	/* A user can fill the list with subordinate IDs, and must gain nothing by that. */
-	return contains(a->lost_groups, a->n_lost_groups, gid) ||
-	       (u->doubt_count == DOUBTS_MAX && !contains(u->doubts, u->doubt_count, gid));
+	return array_has_id(a->lost_groups, a->n_lost_groups, gid) ||
+	       (u->doubt_count == DOUBTS_MAX && !array_has_id(u->doubts, u->doubt_count, gid));
 }
 
 bool admission_is_pending(struct mosixd *d, uint32_t uid)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -33,18 +34,10 @@ static struct ev_timer timer;
 
 /* ------------------------------------------------------------------ groups */
 
-static bool contains(const uint32_t *list, size_t count, uint32_t gid)
-{
-	for (size_t i = 0; i < count; i++)
-		if (list[i] == gid)
-			return true;
-	return false;
-}
-
 static bool has_lost(const Mosix__JobSpec *s, uint32_t gid)
 {
 	return s->user_is_listed && admission_has_lost_group(s->uid, gid) &&
-	       !contains(s->session_groups, s->n_session_groups, gid);
+	       !array_has_id(s->session_groups, s->n_session_groups, gid);
 }
 
 static void drop_lost_groups(Mosix__JobSpec *s)
@@ -69,7 +62,7 @@ static int note_session_groups(Mosix__JobSpec *s, struct err *e)
 	for (size_t i = 0; i <= s->n_groups; i++) {
 		const uint32_t gid = i ? s->groups[i - 1] : s->gid;
 
-		if (!contains(a->groups, a->n_groups, gid))
+		if (!array_has_id(a->groups, a->n_groups, gid))
 			s->session_groups[s->n_session_groups++] = gid;
 	}
 	return 0;
