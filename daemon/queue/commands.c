@@ -110,7 +110,7 @@ uint64_t queue_job_of_pid(const struct requester *who, pid_t pid)
 static int set_priority(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
 			int32_t priority, struct err *e)
 {
-	Mosix__QueueOptions now;
+	Mosix__QueueOptions now = MOSIX__QUEUE_OPTIONS__INIT;
 	bool by_root;
 
 	if (priority < -PRIORITY_MAX || priority > PRIORITY_MAX)
@@ -119,7 +119,10 @@ static int set_priority(struct mosixd *d, struct waiting_job *w, struct job *j, 
 	if (j && !j->spec->queue)
 		return err_set(e, -EINVAL, "job %s has no priority: it was started without --queue",
 			       jobid_str(j->id).s);
-	now = j ? *j->spec->queue : waiting_options(w);
+	if (j)
+		now = *j->spec->queue;
+	else if (w)
+		now = waiting_options(w);
 	by_root = !uid || now.priority_by_root;
 	if (job_root_forbids(d, uid, now.priority_by_root && priority > now.priority,
 			     "set the job's priority", e))
