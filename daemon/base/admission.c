@@ -139,8 +139,8 @@ static void start_lookup(struct user *u)
 	const struct conf *conf = &u->d->config.conf;
 	const char *mode = conf->strict_users ? "strict" : "lenient";
 	char uid[16], doubts[DOUBTS_MAX * sizeof("4294967295,")] = "";
-	const char *const argv[] = {LIBEXECDIR "/mosix-admit", uid,    mode,
-				    conf->allowed_users,       doubts, NULL};
+	const char *const program = LIBEXECDIR "/mosix-admit";
+	const char *const argv[] = {program, uid, mode, conf->allowed_users, doubts, NULL};
 	int r;
 
 	snprintf(uid, sizeof(uid), "%u", u->uid);
