@@ -52,6 +52,14 @@ closed_account() {
 }
 step "a node where the account has expired takes no job, but home takes a running one back" closed_account
 
+# usermod opens these files with O_NONBLOCK, which fails under a lease.
+edits_accounts() {
+	wait_for 10 root '(($(date +%s) - $(stat -c %Z /etc/{passwd,group} | sort -n | tail -1) > 3))'
+	dora 'mosix-run -n n2 sh -c "for i in 1 2 3 4 5; do cat /etc/passwd /etc/group; done"' >/dev/null
+	root 'usermod -c Dora -aG users dora'
+}
+step "root can change an account after a job has read home's accounts on another node" edits_accounts
+
 pam_rule() {
 	lab sh n2 sed -i '1a account required pam_succeed_if.so quiet user != dora # test' /etc/pam.d/mosix
 	lab sh n2 systemctl reload mosixd

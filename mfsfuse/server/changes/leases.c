@@ -100,3 +100,20 @@ bool lease_is_system_file(int fd)
 	}
 	return false;
 }
+
+bool lease_is_account_file(int fd)
+{
+	static const char *const files[] = {
+		"/etc/group",  "/etc/gshadow", "/etc/passwd",
+		"/etc/shadow", "/etc/subgid",  "/etc/subuid",
+	};
+	char path[16] = "";
+
+	if (readlink(fd_path(fd).s, path, sizeof(path) - 1) < 0)
+		return false;
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+		if (strcmp(path, files[i]) == 0)
+			return true;
+	}
+	return false;
+}

@@ -17,6 +17,8 @@ bool lease_take_read(int fd);
 
 /* True for root's files in the system directories. No gate may block processes that use them. */
 bool lease_is_system_file(int fd);
+/* True for the files that useradd opens with O_NONBLOCK. A lease would make it fail. */
+bool lease_is_account_file(int fd);
 /* True if @fd, which is open for writing, is the only open file of its inode. */
 bool lease_is_alone(int fd);
 /* The same for a description that a user's process may share. It is far slower. */

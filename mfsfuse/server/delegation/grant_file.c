@@ -246,7 +246,8 @@ static void grant_leased(const struct request *rq, int fd, struct reply *rp)
 		return;
 	calm = !is_recent_change(st.st_ctim.tv_sec);
 	is_system = lease_is_system_file(fd);
-	for_long = calm && check_worth_delegating(&rq->h.node, &st, is_system);
+	for_long = calm && !(is_system && lease_is_account_file(fd)) &&
+		   check_worth_delegating(&rq->h.node, &st, is_system);
 	briefly = request_has_feature(rq, MFS_FEATURE_STAT) && !is_system;
 	h = for_long || briefly ? hold_leased(rq, fd) : NULL;
 	grants = h && for_long ? open_grants(rq, fd, false) : 0;
