@@ -145,6 +145,7 @@ roots_orders() {
 	root "mosixctl freeze $gate $job; mosixctl priority -5 $job"
 	dora "mosixctl freeze $gate $job; mosixctl priority -6 $job"
 	root 'systemctl restart mosixd'
+	wait_for 10 log_has n1 "The guest of copy $gate\\.1 is back"
 	for command in "continue $gate" "continue $job" "kill -CONT $job" "priority 0 $job"; do
 		refused "only root can undo" dora "mosixctl $command"
 	done
