@@ -17,6 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
@@ -69,10 +70,7 @@ static int ask_pam(const char *name)
 
 static bool has_group(const Mosix__Admission *a, int64_t gid)
 {
-	for (size_t i = 0; i < a->n_groups; i++)
-		if (a->groups[i] == gid)
-			return true;
-	return false;
+	return gid >= 0 && array_has_id(a->groups, a->n_groups, (uint32_t)gid);
 }
 
 static bool is_member(const Mosix__Admission *a, const char *group)

@@ -3,12 +3,12 @@
 #include "daemon/base/confinement.h"
 
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 
 #define UNKNOWN "cannot be examined"
@@ -41,14 +41,6 @@ const char *confinement_find_in_job(pid_t pid, pid_t init)
 	return NULL;
 }
 
-/* Returns the number after @key, or 0 if the kernel has no such line. */
-static uint64_t status_number(const char *status, const char *key, int base)
-{
-	const char *line = strstr(status, key);
-
-	return line ? strtoull(line + strlen(key), NULL, base) : 0;
-}
-
 static const char *compare_status(const char *its, const char *ours)
 {
 	static const struct sign counts[] = {
@@ -58,11 +50,10 @@ static const char *compare_status(const char *its, const char *ours)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
-		if (status_number(its, counts[i].name, 10) >
-		    status_number(ours, counts[i].name, 10))
+		if (number_after(its, counts[i].name, 10) > number_after(ours, counts[i].name, 10))
 			return counts[i].words;
-	if (status_number(its, "\nUid:", 10) == 0 &&
-	    status_number(ours, "\nCapEff:", 16) & ~status_number(its, "\nCapEff:", 16))
+	if (number_after(its, "\nUid:", 10) == 0 &&
+	    number_after(ours, "\nCapEff:", 16) & ~number_after(its, "\nCapEff:", 16))
 		return "lacks some of root's capabilities";
 	return NULL;
 }
