@@ -171,8 +171,8 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
 	*--on all*. Use it if all programs are built for the least CPU of the cluster. Unlike that
 	option, the setting also lets balancing move a job to a CPU with more registers.
-	MOSIX cannot bring the job home from such a CPU. The sections "What the destination needs"
-	and "Where a job starts" of *mosix*(7) say why. Default: *no*.
+	MOSIX cannot bring the job home from such a CPU. *mosix*(7) gives the reason in its
+	sections "What the destination needs" and "Where a job starts". Default: *no*.
 
 # [MOVES]
 

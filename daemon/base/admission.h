@@ -19,7 +19,7 @@
 struct file_user;
 struct mosixd;
 
-/* Call it before each admission_is_pending() for a user whose groups matter. */
+/* Has the next lookup check @who's groups. Call it before admission_is_pending(). */
 void admission_doubt_groups(const struct file_user *who);
 /* True if the database knows one of those groups, and no longer lists @uid in it. */
 bool admission_has_lost_group(uint32_t uid, uint32_t gid);

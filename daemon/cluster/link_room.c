@@ -41,7 +41,7 @@ static size_t backlog(struct mosixd *d, uint32_t node)
 
 	if (link)
 		return chan_queued(link->chan);
-	/* What waits for a new link is sent or dropped within seconds. */
+	/* mosixd sends or drops the messages that wait for a new link within seconds. */
 	return n && n->link.queued ? BACKLOG_MAX : 0;
 }
 

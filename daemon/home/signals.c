@@ -163,8 +163,7 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 		return 0;
 	}
 	drop_signals(j, (unsigned int)(m->seq - first + 1));
-	/* This copy ignores a signal that the next daemon repeats, but a recovered one would not.
-	 */
+	/* The next daemon may repeat the signal, and a recovered copy would take it again. */
 	if (j->spec->recover)
 		(void)job_write_record(j);
 	return 0;

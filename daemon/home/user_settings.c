@@ -20,10 +20,10 @@ int job_search_error(const struct job *j, struct err *e)
 		       jobid_str(j->id).s, node_title(j->d, j->copy.node));
 }
 
-bool job_root_forbids(const struct mosixd *d, uint32_t uid, bool is_one, const char *order,
+bool job_root_forbids(const struct mosixd *d, uint32_t uid, bool is_roots, const char *order,
 		      struct err *e)
 {
-	if (!uid || !is_one || !d->config.conf.strict_users)
+	if (!uid || !is_roots || !d->config.conf.strict_users)
 		return false;
 	return err_set(e, true, "root has %s, and only root can undo that", order);
 }

@@ -28,7 +28,7 @@ struct waiting_job {
 	uint32_t failed_starts;
 	char *problem;                   /* why the last start has failed, or NULL */
 	bool is_barred;                  /* home does not admit its user; @problem says why */
-	bool user_is_listed;             /* with that: as in its JobSpec */
+	bool user_is_listed;             /* its JobSpec's field, while @is_barred */
 	struct line_job *in_line;        /* in LIFE_QUEUED */
 	bool needs_home_cpu;             /* as the line was told */
 	struct grant_ref grant;          /* until the job runs */

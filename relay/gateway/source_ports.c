@@ -36,8 +36,7 @@ static int close_port(void *closed, const struct sock_diag_report *report)
 	return 0;
 }
 
-/* Closes the ports of the sockets that wait for anybody. A UDP socket without a peer is "closed".
- */
+/* Closes the ports of servers. Linux gives a UDP socket without a peer the state TCP_CLOSE. */
 static void close_server_ports(bool closed[PORTS], uint8_t family, bool tcp)
 {
 	const struct inet_diag_req_v2 q = {.sdiag_family = family,

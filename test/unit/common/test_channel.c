@@ -452,7 +452,6 @@ static void test_fds_in_order(void **state)
 	assert_int_equal(test_count_fds(), before);
 }
 
-/* The last of a large frame's bytes come long after its descriptor. */
 /* The last frame has emptied the buffer when it is put back. */
 static void test_unread_frames_come_again(void **state)
 {
@@ -479,6 +478,7 @@ static void test_unread_frames_come_again(void **state)
 	assert_int_equal(chan_next(p.b, &f), 0);
 }
 
+/* The last of a large frame's bytes come long after its descriptor. */
 static void test_fd_with_large_frame(void **state)
 {
 	static uint8_t body[900 << 10];
