@@ -67,7 +67,11 @@ unharmed() {
 }
 
 prepare() {
-	local n
+	local n server
+	# The old server keeps the files open that it has delegated for earlier tests, and slow() would count them.
+	server=$(lab sh n1 pidof mosix-mfsd)
+	lab sh n1 kill -KILL "$server"
+	wait_for 20 lab sh n1 pidof -o "$server" mosix-mfsd
 	lab root cat /build/test/it/hostile/stranger >"$test_tmp/stranger"
 	for n in n1 n3 n4; do
 		lab push $n "$test_tmp/stranger" /usr/local/bin/stranger
