@@ -24,6 +24,7 @@ struct answer {
 	const struct sock_diag_reader *reader;
 	bool complete;
 	int error; /* the first one */
+	bool lacks_module;
 };
 
 int sock_diag_open(uint32_t groups)
@@ -64,26 +65,41 @@ static int read_datagram(int fd, int flags, struct answer *a)
 		return -EPROTO;
 	for (; NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
 		a->complete = h->nlmsg_type == NLMSG_DONE || !(h->nlmsg_flags & NLM_F_MULTI);
+		a->lacks_module |= h->nlmsg_type == NLMSG_DONE &&
+				   h->nlmsg_len >= NLMSG_LENGTH(sizeof(int)) &&
+				   *(const int *)(h + 1) == -ENOENT;
 		if (a->error >= 0)
 			a->error = read_message(a->reader, h);
 	}
 	return 0;
 }
 
-int sock_diag_ask(int fd, int type, int flags, const void *request, size_t len,
-		  const struct sock_diag_reader *reader)
+static int ask(int fd, int type, int flags, const void *request, size_t len, struct answer *a)
 {
 	struct nlmsghdr h = {.nlmsg_len = (uint32_t)(sizeof(h) + len),
 			     .nlmsg_type = (uint16_t)type,
 			     .nlmsg_flags = (uint16_t)(NLM_F_REQUEST | flags)};
 	struct iovec parts[] = {{&h, sizeof(h)}, {(void *)(uintptr_t)request, len}};
 	const struct msghdr m = {.msg_iov = parts, .msg_iovlen = ARRAY_SIZE(parts)};
-	struct answer a = {.reader = reader};
 	int r = sendmsg(fd, &m, 0) < 0 ? -errno : 0;
 
-	while (r == 0 && !a.complete)
-		r = read_datagram(fd, 0, &a);
-	return a.error < 0 ? a.error : r;
+	while (r == 0 && !a->complete)
+		r = read_datagram(fd, 0, a);
+	return a->error < 0 ? a->error : r;
+}
+
+int sock_diag_ask(int fd, int type, int flags, const void *request, size_t len,
+		  const struct sock_diag_reader *reader)
+{
+	return ask(fd, type, flags, request, len, &(struct answer){.reader = reader});
+}
+
+int sock_diag_list(int fd, const void *request, size_t len, const struct sock_diag_reader *reader)
+{
+	struct answer a = {.reader = reader};
+	const int r = ask(fd, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request, len, &a);
+
+	return r == 0 && a.lacks_module ? -ENOENT : r;
 }
 
 int sock_diag_find_tcp(int fd, const struct flow *f, const struct sock_diag_reader *reader)

@@ -39,6 +39,8 @@ int sock_diag_open(uint32_t groups);
  */
 int sock_diag_ask(int fd, int type, int flags, const void *request, size_t len,
 		  const struct sock_diag_reader *reader);
+/* Asks for a dump. If the kernel lacks the module for it, that is -ENOENT and no empty list. */
+int sock_diag_list(int fd, const void *request, size_t len, const struct sock_diag_reader *reader);
 
 /* Asks about the local end of @f on loopback, or else the listener that would take it. */
 int sock_diag_find_tcp(int fd, const struct flow *f, const struct sock_diag_reader *reader);

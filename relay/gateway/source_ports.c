@@ -7,16 +7,19 @@
  */
 #include <netinet/tcp.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/flow.h"
 #include "common/net/interface.h"
 #include "common/net/published_port.h"
+#include "common/number.h"
 #include "common/system/sock_diag.h"
 #include "relay/gateway/gateway.h"
 
@@ -36,17 +39,37 @@ static int close_port(void *closed, const struct sock_diag_report *report)
 	return 0;
 }
 
+/* Takes quadratic time. A line begins with "0: 0100007F:0035 00000000:0000 0A". */
+static void close_listed_ports(bool closed[PORTS], uint8_t family, bool tcp, unsigned int state)
+{
+	static const char *const tables[2][2] = {{"/proc/net/udp", "/proc/net/udp6"},
+						 {"/proc/net/tcp", "/proc/net/tcp6"}};
+	_cleanup_file_ FILE *table = fopen(tables[tcp][family == AF_INET6], "re");
+	char line[256];
+
+	while (table && fgets(line, sizeof(line), table)) {
+		const char *local = strstr(line, ": "),
+			   *remote = local ? strchr(local + 2, ' ') : NULL;
+
+		if (remote && number_after(remote + 1, " ", 16) == state)
+			closed[number_after(local + 2, ":", 16) % PORTS] = true;
+	}
+}
+
 /* Closes the ports of servers. Linux gives a UDP socket without a peer the state TCP_CLOSE. */
 static void close_server_ports(bool closed[PORTS], uint8_t family, bool tcp)
 {
+	const unsigned int state = tcp ? TCP_LISTEN : TCP_CLOSE;
 	const struct inet_diag_req_v2 q = {.sdiag_family = family,
 					   .sdiag_protocol = tcp ? IPPROTO_TCP : IPPROTO_UDP,
-					   .idiag_states = 1u << (tcp ? TCP_LISTEN : TCP_CLOSE)};
+					   .idiag_states = 1u << state};
 	const struct sock_diag_reader reader = {sizeof(struct inet_diag_msg), close_port, closed};
 	_cleanup_fd_ int diag = sock_diag_open(0);
 
-	if (diag >= 0)
-		(void)sock_diag_ask(diag, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &q, sizeof(q), &reader);
+	/* The kernel may lack the module tcp_diag or udp_diag. */
+	if (diag < 0 || FAIL_POINT("gateway/sock-diag") < 0 ||
+	    sock_diag_list(diag, &q, sizeof(q), &reader) < 0)
+		close_listed_ports(closed, family, tcp, state);
 }
 
 static unsigned int first_unprivileged_port(void)

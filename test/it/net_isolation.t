@@ -139,6 +139,18 @@ ports_of_others() {
 }
 step "a job sends from a free port of home or one that it publishes, but not from another server's" ports_of_others
 
+without_sock_diag() {
+	needs_fail_points
+	on_exit 'lab sh n1 rm -f /run/mosix-fail/gateway.sock-diag'
+	test_number gateway/sock-diag error n1
+	mock n4 mirror "$netprobe" mirror 7002
+	mock n1 mirror "$netprobe" mirror 7014
+	all_seen high job_of alice n2 -p 7016:80 "$netprobe" seen 7014 "${far_mirrors[@]}"
+	all_seen kept job_of alice n2 -p 7016:80 "$netprobe" seen 7015 "${far_mirrors[@]}"
+	lab sh n1 rm /run/mosix-fail/gateway.sock-diag
+}
+step "... also on a kernel without udp_diag and tcp_diag" without_sock_diag
+
 many_closed_ports() {
 	local port last=12500
 	! campaign || last=60000
