@@ -10,6 +10,7 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/system/proc.h"
 #include "daemon/base/admission.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/confinement.h"
@@ -86,6 +87,23 @@ static int check_saved_groups(const Mosix__JobSpec *s, struct err *e)
 
 /* ------------------------------------------------------------------ new jobs */
 
+#define ANCESTORS_MAX 64
+
+/* The PID comes with the report of the start, which the job's first request may overtake. */
+static pid_t find_init(const struct copy *copy, pid_t descendant)
+{
+	struct proc_stat st;
+
+	if (copy->init_pid)
+		return copy->init_pid;
+	for (int i = 0; i < ANCESTORS_MAX && proc_stat(descendant, &st) == 0; i++) {
+		if (st.parent == copy->process.pid)
+			return descendant;
+		descendant = st.parent;
+	}
+	return 0;
+}
+
 static const char *find_confinement(const struct client *c)
 {
 	const struct job *host = jobs_find(c->d, c->inside);
@@ -93,9 +111,8 @@ static const char *find_confinement(const struct client *c)
 
 	if (!c->inside)
 		return confinement_find(c->process.pid);
-	/* The PID comes with the report of the start, which the first child may overtake. */
-	return copy && copy->init_pid ? confinement_find_in_job(c->process.pid, copy->init_pid)
-				      : NULL;
+	return copy ? confinement_find_in_job(c->process.pid, find_init(copy, c->process.pid))
+		    : NULL;
 }
 
 static int check_confinement(const struct client *c, struct err *e)
