@@ -17,6 +17,7 @@ foreach unit : ['mosixd.service', 'mosix-jobs.service']
   )
 endforeach
 install_data('mfs.mount', install_dir: systemd_units)
+install_data('sysusers.conf', rename: 'mosix.conf', install_dir: get_option('prefix') / 'lib' / 'sysusers.d')
 meson.add_install_script('install-config', meson.current_source_dir() / 'mosixd.conf',
   get_option('prefix') / get_option('sysconfdir') / 'mosix')
 configure_file(

@@ -110,3 +110,4 @@ systemctl daemon-reload 2>/dev/null || true
 %{_datadir}/bash-completion/completions/mosix*
 %{_mandir}/man?/*
 /usr/lib/systemd/system/*
+/usr/lib/sysusers.d/mosix.conf

@@ -5,11 +5,13 @@
  */
 #include <unistd.h>
 
+#include "common/system/confine.h"
 #include "common/version.h"
 
 int main(int argc, char **argv)
 {
 	version_exit_if_asked(argc, argv);
+	(void)confine_as_helper(0, CALLS_OF_HELPER); /* an earlier unit grants no capabilities */
 	for (;;)
 		pause();
 }

@@ -13,6 +13,7 @@
 
 #include "common/config/settings.h"
 #include "common/log.h"
+#include "common/system/confine.h"
 #include "common/version.h"
 #include "daemon/base/instance.h"
 #include "daemon/base/service_manager.h"
@@ -94,6 +95,21 @@ static void watch_signals(struct mosixd *d)
 	ev_signal_start(d->loop, &pwr);
 }
 
+/* Guests, criu and the file service inherit the rest, and need it among them. */
+static int drop_capabilities(struct err *e)
+{
+	const uint64_t unused =
+		CAP_BIT(CAP_SYS_MODULE) | CAP_BIT(CAP_SYS_RAWIO) | CAP_BIT(CAP_SYS_BOOT) |
+		CAP_BIT(CAP_SYS_TIME) | CAP_BIT(CAP_SYS_PACCT) | CAP_BIT(CAP_SYS_TTY_CONFIG) |
+		CAP_BIT(CAP_LINUX_IMMUTABLE) | CAP_BIT(CAP_NET_BROADCAST) |
+		CAP_BIT(CAP_MAC_OVERRIDE) | CAP_BIT(CAP_MAC_ADMIN) | CAP_BIT(CAP_SYSLOG) |
+		CAP_BIT(CAP_WAKE_ALARM) | CAP_BIT(CAP_BLOCK_SUSPEND) | CAP_BIT(CAP_AUDIT_READ) |
+		CAP_BIT(CAP_PERFMON) | CAP_BIT(CAP_BPF);
+	const int r = confine_capabilities(~unused);
+
+	return r < 0 ? err_sys(e, r, "Cannot give up the capabilities that MOSIX does not use") : 0;
+}
+
 static int check_machine(struct mosixd *d, struct err *e)
 {
 	struct utsname u;
@@ -112,7 +128,7 @@ static int run_daemon(struct mosixd *d)
 	struct err e;
 	bool restart;
 
-	if (check_machine(d, &e) < 0 || mosixd_new(d, &e) < 0) {
+	if (drop_capabilities(&e) < 0 || check_machine(d, &e) < 0 || mosixd_new(d, &e) < 0) {
 		log_err("%s", e.text);
 		/*
 		 * Put the reason into the status: systemctl status shows no log lines from before

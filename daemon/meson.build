@@ -28,6 +28,7 @@ lib_daemon = static_library('daemon',
   'base/cgroups.c',
   'base/clients.c',
   'base/config.c',
+  'base/confined_helper.c',
   'base/confinement.c',
   'base/connection.c',
   'base/counters.c',
@@ -244,7 +245,22 @@ executable('mosix-speed', 'sample/speed_main.c', 'sample/speed_benchmark.c',
   install_dir: libexecdir,
 )
 
-executable('mosix-anchor', 'anchor_main.c',
+executable('mosix-handshake', 'cluster/handshake_main.c',
+  include_directories: root_inc,
+  dependencies: dep_tls,
+  install: true,
+  install_dir: libexecdir,
+)
+
+executable('mosix-metrics', 'api/metrics_main.c', 'api/metrics_http.c', 'base/acceptor.c',
+  include_directories: root_inc,
+  dependencies: [dep_common, dep_ev],
+  install: true,
+  install_dir: libexecdir,
+)
+
+executable('mosix-anchor', 'anchor_main.c', '../common/system/confine.c',
+  '../common/system/call_filter.c',
   override_options: ['b_sanitize=none', 'b_coverage=false'],
   include_directories: root_inc,
   install: true,

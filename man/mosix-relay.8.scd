@@ -25,7 +25,7 @@ exits by itself once it has neither a daemon nor jobs.
 
 # PRIVILEGES
 
-The relay runs as user and group 65534 (_nobody_), without capabilities. A system call filter lets
+The relay runs as the account _\_mosix_, without capabilities. A system call filter lets
 it use sockets and read public files, such as _/etc/resolv.conf_, and little else. It never has the
 cluster key itself. Other processes of that user can end it, but cannot read its memory.
 

@@ -7,8 +7,8 @@
 
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/system/confine.h"
 #include "common/version.h"
-#include "relay/confine.h"
 #include "relay/privileged.h"
 #include "relay/relay.h"
 
@@ -48,7 +48,7 @@ int main(int argc, char **argv)
 	}
 	error = privileged_start();
 	if (error == 0)
-		error = confine_relay();
+		error = confine_as_helper(0, CALLS_OF_RELAY);
 	if (error < 0) {
 		log_err("mosix-relay: cannot give up the privileges of root: %s", strerror(-error));
 		return 1;

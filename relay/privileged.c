@@ -18,7 +18,7 @@
 #include "common/net/job_address.h"
 #include "common/net/stream.h"
 #include "common/system/child.h"
-#include "relay/confine.h"
+#include "common/system/confine.h"
 
 #define ANSWER_MS 10000
 
@@ -101,8 +101,8 @@ static void run_child(int fd)
 {
 	struct stream *relay;
 
-	if (confine_capabilities(1u << CAP_NET_ADMIN | 1u << CAP_NET_BIND_SERVICE) < 0 ||
-	    stream_new_plain(&relay, fd) < 0)
+	if (confine_capabilities(CAP_BIT(CAP_NET_ADMIN) | CAP_BIT(CAP_NET_BIND_SERVICE)) < 0 ||
+	    call_filter_install(CALLS_OF_RELAY_AUX) < 0 || stream_new_plain(&relay, fd) < 0)
 		_exit(1);
 	while (serve_request(relay) == 0)
 		;

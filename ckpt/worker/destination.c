@@ -530,7 +530,8 @@ static int destination_poll(struct destination *d, struct pollfd *p)
 
 	p[POLL_GUEST] = (struct pollfd){chan_fd(d->w->chan), chan_events(d->w->chan), 0};
 	p[POLL_CRIU] = (struct pollfd){criu_fd(d->criu), POLLIN, 0};
-	p[POLL_NET] = (struct pollfd){d->net_events ? stream_fd(d->net) : -1, d->net_events, 0};
+	p[POLL_NET] =
+		(struct pollfd){d->net_events ? stream_wait_fd(d->net) : -1, d->net_events, 0};
 	p[POLL_SHARED] = (struct pollfd){shared_setup_fd(d->shared_setup), POLLIN, 0};
 	r = (int)TEMP_FAILURE_RETRY(poll(p, POLL_COUNT, d->net ? CRIU_PROGRESS_MS : -1));
 	if (r < 0)

@@ -194,7 +194,7 @@ void chan_release_buffers(struct chan *c)
 
 int chan_fd(const struct chan *c)
 {
-	return stream_fd(c->s);
+	return stream_wait_fd(c->s);
 }
 
 bool chan_is_ready(const struct chan *c)

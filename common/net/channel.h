@@ -64,6 +64,7 @@ void chan_release_buffers(struct chan *c);
 /* Keeps empty buffers of up to @size bytes, so that steady bursts need not grow them again. */
 void chan_keep_buffers(struct chan *c, size_t size);
 
+/* Returns the descriptor to wait for; see stream_wait_fd(). */
 int chan_fd(const struct chan *c);
 short chan_events(const struct chan *c);
 /* True once the handshake is done (at once for plain streams). */

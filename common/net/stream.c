@@ -37,6 +37,7 @@ int stream_new(struct stream **ret, int fd, const struct stream_ops *ops)
 		return -ENOMEM;
 	s->ops = ops;
 	s->fd = steal_fd(&owned);
+	s->wait_fd = -1;
 	s->local = domain == AF_UNIX;
 	*ret = s;
 	return 0;
@@ -62,6 +63,11 @@ void stream_freep(struct stream **s)
 int stream_fd(const struct stream *s)
 {
 	return s->fd;
+}
+
+int stream_wait_fd(const struct stream *s)
+{
+	return s->wait_fd < 0 ? s->fd : s->wait_fd;
 }
 
 bool stream_is_tls(const struct stream *s)
@@ -219,7 +225,8 @@ int stream_handshake_full(struct stream *s, int timeout_ms)
 			if (left <= 0)
 				return -ETIMEDOUT;
 		}
-		r = fd_wait(s->fd, r == STREAM_E_WANT_WRITE ? POLLOUT : POLLIN, (int)left);
+		r = fd_wait(stream_wait_fd(s), r == STREAM_E_WANT_WRITE ? POLLOUT : POLLIN,
+			    (int)left);
 		if (r < 0)
 			return r;
 	}

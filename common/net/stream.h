@@ -22,6 +22,7 @@
 #include <sys/uio.h>
 
 #define STREAM_KEY_SIZE 32
+#define STREAM_IDENTITY_MAX 64
 #define STREAM_FDS_MAX 4
 
 struct stream;
@@ -34,10 +35,13 @@ enum {
 
 /* Takes ownership of @fd, even on failure, and makes it non-blocking. */
 int stream_new_plain(struct stream **ret, int fd);
-/* @identity names the key (ASCII, at most 64 bytes) and must be the same at both ends. */
+/* @identity names the key (ASCII) and must be the same at both ends. */
 int stream_new_tls(struct stream **ret, int fd, bool server, const char *identity,
 		   const uint8_t key[STREAM_KEY_SIZE]);
-/* The same protocol at half the CPU time per byte. Bulk data takes half a megabyte of memory. */
+/*
+ * The same protocol at half the CPU time per byte. Bulk data takes half a megabyte of memory. Root
+ * uses only this kind, because it leaves the handshake to a helper (handshake.h).
+ */
 int stream_new_bulk_tls(struct stream **ret, int fd, bool server, const char *identity,
 			const uint8_t key[STREAM_KEY_SIZE]);
 /*
@@ -48,6 +52,8 @@ struct stream *stream_free(struct stream *s);
 void stream_freep(struct stream **s);
 
 int stream_fd(const struct stream *s);
+/* Returns the descriptor to wait for, which is another one while a helper makes the handshake. */
+int stream_wait_fd(const struct stream *s);
 bool stream_is_tls(const struct stream *s);
 bool stream_passes_fds(const struct stream *s);
 

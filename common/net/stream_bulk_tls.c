@@ -4,8 +4,8 @@
  * its secrets as it would to kernel TLS. From then on the cipher (tls_record.h) works directly
  * between the caller's buffer and a batch of records, which one system call reads or writes.
  *
- * Use these streams only for bulk data. They halve its CPU time, at the price of a record layer of
- * our own and a second crypto library. Remove them when GnuTLS or kernel TLS comes close.
+ * That halves the CPU time, and lets another process make the handshake. The price is a record
+ * layer of our own and a second crypto library. Remove them when kernel TLS comes close.
  */
 #include <stdatomic.h>
 #include <string.h>
@@ -14,6 +14,7 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/net/handshake.h"
 #include "common/net/stream_ops.h"
 
 #define BATCH_SIZE (17 * TLS_RECORD_MAX) /* four full frames of the relay */
@@ -30,8 +31,7 @@ struct direction {
 };
 
 struct bulk_tls {
-	struct stream *handshake; /* NULL once that is done */
-	struct tls_secrets secrets;
+	struct handshake *handshake; /* NULL once that is done */
 	bool server;
 
 	struct direction in;
@@ -72,25 +72,22 @@ static int direction_init(struct direction *d, const uint8_t secret[TLS_SECRET_S
 	return d->batch ? tls_key_init(&d->key, secret) : -ENOMEM;
 }
 
-/* GnuTLS reads no byte beyond the handshake's last record, so the socket still has all others. */
 static int bulk_handshake(struct stream *s)
 {
 	struct bulk_tls *b = s->tls;
-	const struct tls_secrets *t = &b->secrets;
-	int r = b->handshake ? stream_handshake(b->handshake) : 0;
+	struct tls_secrets t;
+	int r = b->handshake ? handshake_advance(b->handshake, &t) : 0;
 
 	if (r != 0 || !b->handshake)
 		return r;
-	/* This is no assertion, because the peer has its say in the handshake. */
-	if (!stream_tls_can_hand_over(b->handshake))
-		return -EPROTO;
-	r = direction_init(&b->in, b->server ? t->client : t->server);
+	r = direction_init(&b->in, b->server ? t.client : t.server);
 	if (r == 0)
-		r = direction_init(&b->out, b->server ? t->server : t->client);
+		r = direction_init(&b->out, b->server ? t.server : t.client);
+	explicit_bzero(&t, sizeof(t));
 	if (r < 0)
 		return r;
-	explicit_bzero(&b->secrets, sizeof(b->secrets));
-	b->handshake = stream_free(b->handshake);
+	b->handshake = handshake_free(b->handshake);
+	s->wait_fd = -1;
 	b->in.error = b->out.error = 0;
 	b->records_per_key = TEST_NUMBER("tls/records-per-key", RECORDS_PER_KEY);
 	return 0;
@@ -257,10 +254,9 @@ static void bulk_done(struct stream *s)
 	if (!b->out.error && !b->out.tail &&
 	    add_record(&b->out, TLS_ALERT, close_notify, sizeof(close_notify)) == 0)
 		(void)send_batch(&b->out, s->fd);
-	stream_free(b->handshake);
+	handshake_free(b->handshake);
 	direction_done(&b->in);
 	direction_done(&b->out);
-	explicit_bzero(&b->secrets, sizeof(b->secrets));
 	free(steal_ptr(s->tls));
 }
 
@@ -276,23 +272,21 @@ int stream_new_bulk_tls(struct stream **ret, int fd, bool server, const char *id
 			const uint8_t key[STREAM_KEY_SIZE])
 {
 	_cleanup_free_ struct bulk_tls *b = calloc(1, sizeof(*b));
-	_cleanup_(stream_freep) struct stream *handshake = NULL;
 	_cleanup_fd_ int owned = fd;
-	int r;
+	int r = b ? fd_set_nonblock(fd, true) : -ENOMEM;
 
-	if (!b)
-		return -ENOMEM;
-	r = stream_new_tls(&handshake, steal_fd(&owned), server, identity, key);
+	if (r == 0)
+		r = handshake_new(&b->handshake, fd, server, identity, key);
 	if (r < 0)
 		return r;
-	stream_tls_export_secrets(handshake, &b->secrets);
-	/* GnuTLS goes on using the socket, but the new stream closes it. */
-	r = stream_new(ret, steal_fd(&handshake->fd), &bulk_ops);
-	if (r < 0)
+	r = stream_new(ret, steal_fd(&owned), &bulk_ops);
+	if (r < 0) {
+		handshake_free(b->handshake);
 		return r;
-	b->handshake = steal_ptr(handshake);
+	}
 	b->server = server;
 	b->in.error = b->out.error = -ENOTCONN;
+	(*ret)->wait_fd = handshake_fd(b->handshake);
 	(*ret)->tls = steal_ptr(b);
 	return 0;
 }

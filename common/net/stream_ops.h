@@ -23,7 +23,8 @@ struct stream_ops {
 struct stream {
 	const struct stream_ops *ops;
 	int fd;
-	bool local; /* AF_UNIX: descriptors can be passed */
+	int wait_fd; /* see stream_wait_fd(); -1 for @fd */
+	bool local;  /* AF_UNIX: descriptors can be passed */
 	int fds[STREAM_FDS_MAX];
 	unsigned int fd_count;
 	void *tls; /* the state of either kind of TLS stream */

@@ -9,13 +9,16 @@
 #include <gnutls/gnutls.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/stream_ops.h"
+#include "common/net/tls_proof.h"
 
-#define IDENTITY_MAX 64
+#define ALERT_ILLEGAL_PARAMETER 47 /* what GnuTLS answers to a wrong key */
+#define ALERT_DECODE_ERROR 50
 
 /* Name the cipher explicitly: the default for pre-shared keys is seven times slower. */
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK:-CIPHER-ALL:+AES-128-GCM"
@@ -24,7 +27,7 @@ struct tls {
 	gnutls_session_t session;
 	gnutls_psk_client_credentials_t client;
 	gnutls_psk_server_credentials_t server;
-	char identity[IDENTITY_MAX + 1];
+	char identity[STREAM_IDENTITY_MAX + 1];
 	uint8_t key[STREAM_KEY_SIZE];
 	bool ready; /* handshake done; another gnutls_handshake() would start a rekey */
 	int fd;
@@ -33,6 +36,10 @@ struct tls {
 	size_t unsent; /* bytes that GnuTLS has buffered but not yet sent */
 
 	struct tls_secrets *exported; /* see stream_tls_export_secrets(); or NULL */
+
+	bool awaits_proof; /* a server has yet to check the client's first record */
+	uint8_t hello[TLS_HELLO_MAX];
+	size_t hello_len, hello_passed; /* bytes of it that have come, and that GnuTLS has */
 };
 
 /* ------------------------------------------------------------------ errors */
@@ -71,6 +78,39 @@ static bool is_wrong_key(const struct tls *t, int r)
 	       a == GNUTLS_A_UNKNOWN_PSK_IDENTITY || a == GNUTLS_A_HANDSHAKE_FAILURE;
 }
 
+/* ------------------------------------------------------------------ the client's proof */
+
+static int refuse_client(const struct tls *t, int error)
+{
+	const uint8_t reason = error == -EACCES ? ALERT_ILLEGAL_PARAMETER : ALERT_DECODE_ERROR;
+	const uint8_t alert[] = {TLS_ALERT, 3, 3, 0, 2, 2, reason};
+
+	(void)send(t->fd, alert, sizeof(alert), MSG_NOSIGNAL);
+	return error;
+}
+
+static int await_proof(struct tls *t)
+{
+	for (;;) {
+		const ssize_t size =
+			t->hello_len < TLS_HEADER ? TLS_HEADER : tls_proof_size(t->hello);
+		ssize_t n;
+
+		if (size < 0)
+			return refuse_client(t, (int)size);
+		if (t->hello_len == (size_t)size) {
+			n = tls_proof_check(t->hello, t->hello_len, t->key);
+			return n < 0 ? refuse_client(t, (int)n) : 0;
+		}
+		n = recv(t->fd, t->hello + t->hello_len, (size_t)size - t->hello_len, 0);
+		if (n < 0 && (errno == EAGAIN || errno == EINTR))
+			return STREAM_E_WANT_READ;
+		if (n <= 0)
+			return n < 0 && stream_is_silence(errno) ? -ETIMEDOUT : -ECONNRESET;
+		t->hello_len += (size_t)n;
+	}
+}
+
 /* ------------------------------------------------------------------ operations */
 
 static int tls_handshake(struct stream *s)
@@ -80,6 +120,10 @@ static int tls_handshake(struct stream *s)
 
 	if (t->ready)
 		return 0;
+	r = t->awaits_proof ? await_proof(t) : 0;
+	if (r != 0)
+		return r;
+	t->awaits_proof = false;
 	do
 		r = gnutls_handshake(t->session);
 	while (r == GNUTLS_E_INTERRUPTED ||
@@ -160,7 +204,7 @@ static void tls_done(struct stream *s)
 	struct tls *t = s->tls;
 
 	/* Send no close_notify in the middle of a record: the peer must see a cut connection. */
-	if (!t->unsent && !t->exported)
+	if (t->ready && !t->unsent && !t->exported)
 		gnutls_bye(t->session, GNUTLS_SHUT_WR);
 	tls_free(t);
 	s->tls = NULL;
@@ -205,8 +249,13 @@ static ssize_t tls_push(gnutls_transport_ptr_t transport, const giovec_t *iov, i
 static ssize_t tls_pull(gnutls_transport_ptr_t transport, void *buf, size_t len)
 {
 	struct tls *t = transport;
+	const size_t kept = MIN(len, t->hello_len - t->hello_passed);
 
-	return note_unreachable(t, recv(t->fd, buf, len, 0));
+	if (!kept)
+		return note_unreachable(t, recv(t->fd, buf, len, 0));
+	memcpy(buf, t->hello + t->hello_passed, kept);
+	t->hello_passed += kept;
+	return (ssize_t)kept;
 }
 
 /* ------------------------------------------------------------------ set-up */
@@ -271,6 +320,7 @@ static int tls_set_up(struct tls *t, int fd, bool server)
 	/* The caller enforces its own deadline. */
 	gnutls_handshake_set_timeout(t->session, GNUTLS_INDEFINITE_TIMEOUT);
 	t->fd = fd;
+	t->awaits_proof = server;
 	gnutls_transport_set_ptr(t->session, t);
 	gnutls_transport_set_vec_push_function(t->session, tls_push);
 	gnutls_transport_set_pull_function(t->session, tls_pull);
@@ -285,7 +335,7 @@ int stream_new_tls(struct stream **ret, int fd, bool server, const char *identit
 	struct stream *s;
 	int r;
 
-	if (strlen(identity) > IDENTITY_MAX)
+	if (strlen(identity) > STREAM_IDENTITY_MAX)
 		return -EINVAL;
 	t = calloc(1, sizeof(*t));
 	if (!t)

@@ -13,15 +13,20 @@
 #define AES_KEY_SIZE 16
 #define LEGACY_VERSION 3 /* both bytes */
 
-/* HKDF-Expand-Label with an empty context. @label begins with "tls13 ". */
-static bool expand_label(uint8_t *secret, const char *label, uint8_t *out, uint8_t len)
+bool tls_expand_label(uint8_t *secret, const char *label, const uint8_t *context, uint8_t *out,
+		      uint8_t len)
 {
-	const uint8_t label_len = (uint8_t)strlen(label);
-	uint8_t info[32] = {0, len, label_len};
+	const uint8_t label_len = (uint8_t)strlen(label),
+		      context_len = context ? TLS_SECRET_SIZE : 0;
+	uint8_t info[32 + TLS_SECRET_SIZE] = {0, len, label_len};
 
-	strcpy((char *)info + 3, label); /* its NUL is the length of the context */
+	memcpy(info + 3, label, label_len);
+	info[3 + label_len] = context_len;
+	if (context)
+		memcpy(info + 4 + label_len, context, context_len);
 	return gnutls_hkdf_expand(GNUTLS_MAC_SHA256, &(gnutls_datum_t){secret, TLS_SECRET_SIZE},
-				  &(gnutls_datum_t){info, label_len + 4u}, out, len) == 0;
+				  &(gnutls_datum_t){info, 4u + label_len + context_len}, out,
+				  len) == 0;
 }
 
 static int derive_key(struct tls_key *k, const uint8_t secret[TLS_SECRET_SIZE])
@@ -31,8 +36,8 @@ static int derive_key(struct tls_key *k, const uint8_t secret[TLS_SECRET_SIZE])
 
 	memcpy(k->secret, secret, TLS_SECRET_SIZE);
 	k->records = 0;
-	ok = expand_label(k->secret, "tls13 key", key, sizeof(key)) &&
-	     expand_label(k->secret, "tls13 iv", k->iv, sizeof(k->iv)) &&
+	ok = tls_expand_label(k->secret, "tls13 key", NULL, key, sizeof(key)) &&
+	     tls_expand_label(k->secret, "tls13 iv", NULL, k->iv, sizeof(k->iv)) &&
 	     !gcry_cipher_setkey(k->cipher, key, sizeof(key));
 	explicit_bzero(key, sizeof(key));
 	return ok ? 0 : -EIO;
@@ -56,7 +61,7 @@ int tls_key_init(struct tls_key *k, const uint8_t secret[TLS_SECRET_SIZE])
 int tls_key_update(struct tls_key *k)
 {
 	uint8_t next[TLS_SECRET_SIZE];
-	const int r = expand_label(k->secret, "tls13 traffic upd", next, sizeof(next))
+	const int r = tls_expand_label(k->secret, "tls13 traffic upd", NULL, next, sizeof(next))
 			      ? derive_key(k, next)
 			      : -EIO;
 

@@ -4,12 +4,12 @@
  * (RFC 8446, sections 5.2, 5.3, 7.2 and 7.3). The cipher is libgcrypt's: it uses the CPU's vector
  * AES instructions, which GnuTLS 3.8 does not, and is then almost twice as fast.
  *
- * Only stream_bulk_tls.c may use this, and only for bulk data. Remove both when GnuTLS or kernel
- * TLS comes close in speed.
+ * Only stream_bulk_tls.c may protect records with this.
  */
 #ifndef MOSIX_COMMON_NET_TLS_RECORD_H
 #define MOSIX_COMMON_NET_TLS_RECORD_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -34,6 +34,10 @@ struct tls_key {
 	uint8_t iv[TLS_NONCE_SIZE];
 	uint64_t records; /* that this key has protected */
 };
+
+/* HKDF-Expand-Label. @label begins with "tls13 "; @context is a hash, or NULL for none. */
+bool tls_expand_label(uint8_t *secret, const char *label, const uint8_t *context, uint8_t *out,
+		      uint8_t len);
 
 /* @k must be zeroed before. These two return 0 or -EIO. */
 int tls_key_init(struct tls_key *k, const uint8_t secret[TLS_SECRET_SIZE]);

@@ -6,6 +6,7 @@
  */
 #include "daemon/api/metrics.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -18,9 +19,11 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/number.h"
-#include "daemon/api/metrics_http.h"
+#include "daemon/api/metrics_write.h"
 #include "daemon/api/report.h"
 #include "daemon/api/requests.h"
+#include "daemon/base/acceptor.h"
+#include "daemon/base/confined_helper.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/gossip/gossip_io.h"
@@ -411,26 +414,46 @@ void metrics_answer(struct mosixd *d, const struct requester *who, enum metrics_
 
 /* ------------------------------------------------------------------ by HTTP */
 
-static char *http_text(void *arg, enum metrics_format format)
+#define HTTP_BACKLOG 16
+
+static struct {
+	struct confined_helper *helper;
+	struct sockaddr_in address;
+} http;
+
+static int answer_helper(struct mosixd *d, uint8_t format)
 {
-	return metrics_text(arg, format);
+	_cleanup_free_ char *text =
+		metrics_text(d, format == METRICS_PROMETHEUS ? METRICS_PROMETHEUS : METRICS_OPEN);
+
+	return text ? memfd_from("metrics", text, strlen(text)) : -ENOMEM;
 }
 
 void metrics_listen(struct mosixd *d)
 {
+	static const struct helper_kind kind = {"mosix-metrics", answer_helper};
 	const struct sockaddr_in *want = &d->config.conf.metrics_listen;
-	struct err e;
+	int fd;
 
-	if (d->metrics_http && metrics_http_address(d->metrics_http)->sin_port == want->sin_port &&
-	    metrics_http_address(d->metrics_http)->sin_addr.s_addr == want->sin_addr.s_addr)
+	if (http.helper && http.address.sin_port == want->sin_port &&
+	    http.address.sin_addr.s_addr == want->sin_addr.s_addr)
 		return;
-	d->metrics_http = metrics_http_free(d->metrics_http);
-	if (want->sin_port &&
-	    metrics_http_new(&d->metrics_http, d->loop, want, http_text, d, &e) < 0)
-		log_err("%s", e.text);
+	http.helper = confined_helper_stop(http.helper);
+	http.address = *want;
+	if (!want->sin_port)
+		return;
+	fd = tcp_listen(&http.address, HTTP_BACKLOG);
+	if (fd >= 0)
+		http.helper = confined_helper_new(d, &kind, fd);
+	if (!http.helper)
+		log_err("Cannot serve metrics on %s:%u: %s; [metrics] listen in mosixd.conf must "
+			"be an "
+			"address of this node with a free port",
+			inet_ntoa(want->sin_addr), ntohs(want->sin_port),
+			strerror(fd < 0 ? -fd : ENOMEM));
 }
 
 void metrics_free(struct mosixd *d)
 {
-	d->metrics_http = metrics_http_free(d->metrics_http);
+	http.helper = confined_helper_stop(http.helper);
 }

@@ -6,9 +6,9 @@
  */
 #include "daemon/api/metrics_http.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -40,7 +40,6 @@ struct http_client {
 struct metrics_http {
 	struct ev_loop *loop;
 	struct acceptor acceptor;
-	struct sockaddr_in addr;
 	char *(*text)(void *arg, enum metrics_format format);
 	void *arg;
 	struct http_client *clients;
@@ -247,31 +246,19 @@ static void on_connection(void *arg, int fd, struct in_addr from)
 		ev_io_stop(h->loop, &h->acceptor.io);
 }
 
-int metrics_http_new(struct metrics_http **ret, struct ev_loop *loop, const struct sockaddr_in *at,
-		     char *(*text)(void *arg, enum metrics_format format), void *arg, struct err *e)
+struct metrics_http *metrics_http_new(struct ev_loop *loop, int listener,
+				      char *(*text)(void *arg, enum metrics_format format),
+				      void *arg)
 {
 	struct metrics_http *h = calloc(1, sizeof(*h));
-	char address[INET_ADDRSTRLEN] = "?";
-	int fd;
 
 	if (!h)
-		return err_sys(e, -ENOMEM, "Cannot serve metrics");
-	h->addr = *at;
-	fd = tcp_listen(&h->addr, CLIENTS_MAX);
-	if (fd < 0) {
-		inet_ntop(AF_INET, &at->sin_addr, address, sizeof(address));
-		free(h);
-		return err_set(e, fd,
-			       "Cannot serve metrics on %s:%u: %s; [metrics] listen in mosixd.conf "
-			       "must be an address of this node with a free port",
-			       address, ntohs(at->sin_port), strerror(-fd));
-	}
+		return NULL;
 	h->loop = loop;
 	h->text = text;
 	h->arg = arg;
-	acceptor_start(&h->acceptor, loop, fd, on_connection, h);
-	*ret = h;
-	return 0;
+	acceptor_start(&h->acceptor, loop, listener, on_connection, h);
+	return h;
 }
 
 struct metrics_http *metrics_http_free(struct metrics_http *h)
@@ -283,9 +270,4 @@ struct metrics_http *metrics_http_free(struct metrics_http *h)
 	acceptor_close(&h->acceptor, h->loop);
 	free(h);
 	return NULL;
-}
-
-const struct sockaddr_in *metrics_http_address(const struct metrics_http *h)
-{
-	return &h->addr;
 }

@@ -39,7 +39,8 @@ static void conn_update_watcher(struct conn *c)
 		events |= EV_READ;
 	if ((want & POLLOUT) && !ev_is_pending(&c->flush))
 		events |= EV_WRITE;
-	if (events == (c->io.events & (EV_READ | EV_WRITE)) && ev_is_active(&c->io))
+	if (events == (c->io.events & (EV_READ | EV_WRITE)) && ev_is_active(&c->io) &&
+	    c->io.fd == chan_fd(c->chan))
 		return;
 	ev_io_stop(c->loop, &c->io);
 	ev_io_set(&c->io, chan_fd(c->chan), events);

@@ -30,7 +30,6 @@ struct jobs;
 struct listener;
 struct loopback;
 struct local_socket;
-struct metrics_http;
 struct mfs;
 struct move;
 struct network;
@@ -86,7 +85,6 @@ struct mosixd {
 	struct pending_barrier *barriers;
 	struct Mosix__TreeSurvey *tree_survey; /* mfs/sealed_trees.h; NULL: none yet */
 	struct network *network;
-	struct metrics_http *metrics_http;
 };
 
 #endif

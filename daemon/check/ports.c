@@ -164,7 +164,7 @@ static void try_key(struct check_target *t, const uint8_t key[KEY_SIZE])
 	preamble_pack(&preamble, head);
 	if (connect(fd, (struct sockaddr *)&t->addr, sizeof(t->addr)) == 0 &&
 	    fd_write_full(fd, head, sizeof(head)) == 0 &&
-	    stream_new_tls(&s, steal_fd(&fd), false, "peer", peer_key) == 0) {
+	    stream_new_bulk_tls(&s, steal_fd(&fd), false, "peer", peer_key) == 0) {
 		r = stream_handshake_full(s, HANDSHAKE_MS);
 		t->has_other_key = r == -EACCES;
 	}

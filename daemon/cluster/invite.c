@@ -99,7 +99,7 @@ static int invitation_start_handshake(struct invitation *i, int fd)
 	struct chan *c;
 	int r;
 
-	r = stream_new_tls(&s, fd, true, "join", i->key);
+	r = stream_new_bulk_tls(&s, fd, true, "join", i->key);
 	if (r == 0)
 		r = chan_new(&c, s, CHAN_FRAME_MAX, QUEUE_MAX);
 	if (r == 0)

@@ -2,11 +2,12 @@
 /*
  * Accepts TCP connections and routes each by its preamble (listener.h). Nobody is authenticated
  * yet, so it limits the time for the preamble and the number of waiting connections, in total and
- * per address.
+ * per address. Also runs mosix-handshake, which reads what follows the preamble.
  */
 #include "daemon/cluster/listener.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -16,8 +17,10 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/net/handshake.h"
 #include "common/net/preamble.h"
 #include "daemon/base/acceptor.h"
+#include "daemon/base/confined_helper.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/invite.h"
 #include "daemon/cluster/nodes.h"
@@ -47,6 +50,7 @@ struct listener {
 	struct ev_io readable;
 	struct incoming_conn *waiting;
 	unsigned int count; /* length of @waiting */
+	struct confined_helper *handshakes;
 };
 
 static void unwatch(const struct incoming_conn *w)
@@ -158,6 +162,18 @@ static void listener_on_accepted(void *arg, int fd, struct in_addr addr)
 	d->listener->count++;
 }
 
+/* Without the socket, root would make handshakes itself. So its name is never missing. */
+static int offer_handshakes(struct mosixd *d, struct err *e)
+{
+	static const struct helper_kind kind = {.name = "mosix-handshake"};
+	_cleanup_fd_ int fd = unix_listen(HANDSHAKE_SOCK ".new", 0600);
+
+	if (fd < 0 || rename(HANDSHAKE_SOCK ".new", HANDSHAKE_SOCK) < 0)
+		return err_sys(e, fd < 0 ? fd : -errno, "Cannot listen on " HANDSHAKE_SOCK);
+	d->listener->handshakes = confined_helper_new(d, &kind, steal_fd(&fd));
+	return d->listener->handshakes ? 0 : err_sys(e, -ENOMEM, "Cannot listen");
+}
+
 int listener_new(struct mosixd *d, struct err *e)
 {
 	struct sockaddr_in at = {.sin_family = AF_INET, .sin_port = htons(d->config.conf.port)};
@@ -179,7 +195,7 @@ int listener_new(struct mosixd *d, struct err *e)
 	reader_start(d->loop, &l->readable, listener_on_readable, l, steal_fd(&set));
 	acceptor_start(&l->acceptor, d->loop, fd, listener_on_accepted, d);
 	d->listener = l;
-	return 0;
+	return offer_handshakes(d, e);
 }
 
 void listener_free(struct mosixd *d)
@@ -191,6 +207,7 @@ void listener_free(struct mosixd *d)
 	while (l->waiting)
 		incoming_conn_free(l->waiting);
 	acceptor_close(&l->acceptor, d->loop);
+	confined_helper_leave(l->handshakes);
 	ev_io_stop(d->loop, &l->readable);
 	fd_close(l->readable.fd);
 	free(l);

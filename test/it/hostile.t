@@ -172,7 +172,8 @@ slow() { # HOW-MANY
 	done
 	wait $!
 	echo "at most $most descriptors"
-	assert_between "$most" 1 450 "descriptors of mosixd and mosix-mfsd under attack"
+	# 256 and 64 connections may be in their handshake, each with a further one to mosix-handshake.
+	assert_between "$most" 1 $((130 + 2 * (256 + 64))) "descriptors of mosixd and mosix-mfsd under attack"
 	unharmed
 	wait_for 20 same_fds mosixd
 }

@@ -182,10 +182,10 @@ rights_of() {
 confined_relay() {
 	local mode=2
 	[ -z "$sanitizers" ] || mode=0
-	prints "65534 0 0 1 $mode" rights_of n1 mosix-relay
-	prints "0 1400 1400 1 0" rights_of n1 mosix-relay-aux
+	prints "$(lab sh n1 id -u _mosix) 0 0 1 $mode" rights_of n1 mosix-relay
+	prints "0 1400 1400 1 $mode" rights_of n1 mosix-relay-aux
 	# shellcheck disable=SC2016
-	fails lab sh n1 sh -c 'setpriv --reuid 65534 --regid 65534 --clear-groups cat /proc/$(pgrep -x mosix-relay)/maps'
+	fails lab sh n1 sh -c 'setpriv --reuid _mosix --regid _mosix --clear-groups cat /proc/$(pgrep -x mosix-relay)/maps'
 	# Where BBR is the default, only root may choose CUBIC.
 	assert_match "$(lab sh n1 ss -Htinp state established | grep -A 1 '"mosix-relay"')" cubic "links of the relay"
 	lab sh n1 pkill -KILL -x mosix-relay-aux

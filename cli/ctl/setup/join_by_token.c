@@ -9,6 +9,7 @@
 #include <netdb.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -21,6 +22,8 @@
 #include "common/net/channel.h"
 #include "common/net/join_token.h"
 #include "common/net/message.h"
+#include "common/system/child.h"
+#include "common/system/confine.h"
 
 #define VALID_SECONDS 3600
 #define ANSWER_MS 10000
@@ -169,23 +172,36 @@ static int send_preamble(int fd, const struct token *t)
 	return fd_write_full(fd, head, sizeof(head));
 }
 
-static int fetch_letter(int fd, const struct token *t, struct letter *ret, struct err *e)
+/* Runs in a child, because the other end may be anybody until the handshake is over. */
+static bool copy_letter(int fd, const struct token *t, int to)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	_cleanup_(chan_freep) struct chan *c = NULL;
 	struct chan_frame f = {0};
 	struct stream *s;
-	int r;
 
-	r = stream_new_tls(&s, fd, false, "join", t->key);
-	if (r == 0)
-		r = chan_new(&c, s, CHAN_FRAME_MAX, CLIENT_QUEUE_MAX);
-	if (r == 0)
-		r = chan_recv(c, &f, ANSWER_MS);
-	if (r > 0 && f.type == MOSIX__MSG_TYPE__MSG_REPLY)
+	if (confine_as_helper(0, CALLS_OF_HELPER) == 0 &&
+	    stream_new_tls(&s, fd, false, "join", t->key) == 0 &&
+	    chan_new(&c, s, CHAN_FRAME_MAX, CLIENT_QUEUE_MAX) == 0 &&
+	    chan_recv(c, &f, ANSWER_MS) > 0 && f.type == MOSIX__MSG_TYPE__MSG_REPLY)
 		m = msg_unpack(&mosix__reply__descriptor, f.body, f.len);
-	if (m && m->text)
-		return letter_read(m->text, ret, e);
+	return m && m->text && fd_write_full(to, m->text, strlen(m->text)) == 0;
+}
+
+static int fetch_letter(int fd, const struct token *t, struct letter *ret, struct err *e)
+{
+	_cleanup_fd_ int file = memfd_create("letter", MFD_CLOEXEC);
+	const pid_t pid = file < 0 ? -errno : child_fork(&(struct child_setup){0}, NULL);
+	_cleanup_free_ char *text = NULL;
+
+	if (pid == 0)
+		_exit(!copy_letter(fd, t, file));
+	fd_close(fd);
+	if (pid < 0)
+		return err_sys(e, pid, "cannot start a process");
+	if (child_wait(pid) == 0 && lseek(file, 0, SEEK_SET) == 0 &&
+	    fd_read_all(file, CHAN_FRAME_MAX, &text, NULL) == 0)
+		return letter_read(text, ret, e);
 	return err_set(e, -EACCES,
 		       "the token is not valid on that node: a token works once, within an hour, "
 		       "on the node that made it; run 'mosixctl invite' there for a new one");

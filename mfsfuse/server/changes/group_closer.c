@@ -18,6 +18,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/system/child.h"
+#include "common/system/confine.h"
 
 #define NAME "mosix-closer"
 #define GROUPS_MAX 4096
@@ -38,6 +39,7 @@ static _Noreturn void keep_groups(int sk)
 
 	/* "kill -KILL $(pidof mosix-mfsd)" must spare us. */
 	snprintf(program_invocation_name, title_size, "%-*s", (int)title_size, NAME);
+	(void)confine_as_helper(0, CALLS_OF_HELPER);
 	while (unix_receive_fd(sk, &name, sizeof(name), &fan, 0) == sizeof(name)) {
 		for (i = 0; i < count && groups[i].name != name;)
 			i++;

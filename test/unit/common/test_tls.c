@@ -270,6 +270,36 @@ static void test_other_protocol(void **state)
 	}
 }
 
+/* The server answers with an alert, and no ServerHello, whichever byte of the message has changed.
+ */
+static void test_changed_hello(void **state)
+{
+	_cleanup_(stream_freep) struct stream *client = NULL;
+	uint8_t hello[4096] = {0}, answer[64];
+	int fds[2];
+	ssize_t len;
+
+	test_socketpair(fds);
+	assert_int_equal(new_client(&client, fds[0], false, "peer", key_one), 0);
+	assert_int_equal(stream_handshake(client), STREAM_E_WANT_READ);
+	len = read(fds[1], hello, sizeof(hello));
+	fd_close(fds[1]);
+	assert_true(len > 100);
+	for (ssize_t i = 5; i <= len; i++) {
+		_cleanup_(stream_freep) struct stream *s = NULL;
+
+		test_socketpair(fds);
+		assert_int_equal(new_server(&s, fds[0], true, "peer", key_one), 0);
+		hello[i] ^= 1;
+		assert_int_equal(fd_write_full(fds[1], hello, (size_t)len), 0);
+		hello[i] ^= 1;
+		assert_int_equal(stream_handshake(s) < 0, i < len);
+		assert_true(read(fds[1], answer, sizeof(answer)) > 0);
+		assert_int_equal(answer[0], i < len ? 21 : 22);
+		fd_close(fds[1]);
+	}
+}
+
 /* Transfers many times the size of the socket buffers without blocking. */
 static void test_bulk(void **state)
 {
@@ -390,6 +420,7 @@ int main(void)
 		cmocka_unit_test(test_tampered),       cmocka_unit_test(test_other_protocol),
 		cmocka_unit_test(test_bulk),           cmocka_unit_test(test_chan),
 		cmocka_unit_test(test_chan_wrong_key), cmocka_unit_test(test_chan_cut),
+		cmocka_unit_test(test_changed_hello),
 	};
 	enum { COUNT = ARRAY_SIZE(tests), PAIRS = ARRAY_SIZE(pairs) };
 	struct CMUnitTest all[PAIRS * COUNT];

@@ -11,6 +11,7 @@
 #include "common/fd.h"
 #include "daemon/api/metrics_http.h"
 #include "daemon/api/metrics_write.h"
+#include "daemon/base/acceptor.h"
 #include "test/unit/harness.h"
 
 static const double bounds[HISTOGRAM_BUCKETS - 1] = {0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
@@ -124,12 +125,12 @@ static int start_server(void **state)
 	struct sockaddr_in any = {.sin_family = AF_INET};
 	struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
 	struct metrics_http *h;
-	struct err e;
 
 	any.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	if (metrics_http_new(&h, loop, &any, make_body, NULL, &e) < 0)
+	h = metrics_http_new(loop, tcp_listen(&any, 16), make_body, NULL);
+	if (!h)
 		return -1;
-	s.at = *metrics_http_address(h);
+	s.at = any;
 	s.pid = fork();
 	if (s.pid == 0) {
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -326,8 +327,8 @@ static void test_out_of_descriptors(void **state)
 	int fd;
 	char c;
 
-	assert_int_equal(metrics_http_new(&h, loop, &s.at, make_body, NULL, NULL), 0);
-	s.at = *metrics_http_address(h);
+	h = metrics_http_new(loop, tcp_listen(&s.at, 16), make_body, NULL);
+	assert_non_null(h);
 	fd = dial(&s);
 	send_text(fd, "GET / HTTP/1.1\r\n\r\n", 18);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
