@@ -50,6 +50,13 @@ bool user_count_add(struct user_count **table, uid_t uid, unsigned int max)
 	return true;
 }
 
+unsigned int user_count_get(struct user_count *table, uid_t uid)
+{
+	const struct user_count *u = user_count_find(table, uid);
+
+	return u ? u->count : 0;
+}
+
 void user_count_remove(struct user_count **table, uid_t uid)
 {
 	struct user_count *u = user_count_find(*table, uid);

@@ -16,6 +16,7 @@ struct user_count;
  * or memory runs out.
  */
 bool user_count_add(struct user_count **table, uid_t uid, unsigned int max);
+unsigned int user_count_get(struct user_count *table, uid_t uid);
 /* Undoes one successful user_count_add(). */
 void user_count_remove(struct user_count **table, uid_t uid);
 

@@ -28,7 +28,7 @@ struct name_service {
 /* One datagram and its answer, or one connection. */
 struct lookup {
 	struct name_service *service;
-	struct sockaddr_in asker;    /* UDP */
+	struct sockaddr_in asker;
 	struct ev_io client, server; /* the client's fd is -1 for UDP */
 	struct ev_timer deadline;
 	struct lookup *prev, *next;
@@ -100,8 +100,18 @@ static int connect_to_server(int type)
 	return steal_fd(&fd);
 }
 
+/* A job that floods the table pushes out its own lookups first. */
+static void make_room(struct name_service *s, const struct sockaddr_in *asker)
+{
+	struct lookup *own;
+
+	LL_SEARCH_SCALAR(s->lookups, own, asker.sin_addr.s_addr, asker->sin_addr.s_addr);
+	lookup_free(own ? own : s->lookups);
+}
+
 /* Takes @client, a TCP connection or -1. Returns NULL on failure. */
-static struct lookup *lookup_new(struct name_service *s, int client)
+static struct lookup *lookup_new(struct name_service *s, int client,
+				 const struct sockaddr_in *asker)
 {
 	const int server = connect_to_server(client < 0 ? SOCK_DGRAM : SOCK_STREAM);
 	struct lookup *l = server < 0 ? NULL : calloc(1, sizeof(*l));
@@ -112,8 +122,9 @@ static struct lookup *lookup_new(struct name_service *s, int client)
 		return NULL;
 	}
 	if (s->count == LOOKUPS_MAX)
-		lookup_free(s->lookups);
+		make_room(s, asker);
 	l->service = s;
+	l->asker = *asker;
 	ev_io_init(&l->client, lookup_on_input, client, EV_READ);
 	ev_io_init(&l->server, lookup_on_input, server, client < 0 ? EV_READ : EV_WRITE);
 	ev_timer_init(&l->deadline, lookup_on_deadline, LOOKUP_SECONDS, 0.0);
@@ -131,20 +142,21 @@ static void on_datagram(struct ev_loop *loop, struct ev_io *io, int revents)
 	socklen_t len = sizeof(from);
 	const ssize_t n =
 		recvfrom(io->fd, buffer, sizeof(buffer), 0, (struct sockaddr *)&from, &len);
-	struct lookup *l = n > 0 ? lookup_new(io->data, -1) : NULL;
+	struct lookup *l = n > 0 ? lookup_new(io->data, -1, &from) : NULL;
 
-	if (!l)
-		return;
-	l->asker = from;
-	(void)send(l->server.fd, buffer, (size_t)n, 0);
+	if (l)
+		(void)send(l->server.fd, buffer, (size_t)n, 0);
 }
 
 static void on_connection(struct ev_loop *loop, struct ev_io *io, int revents)
 {
-	const int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	struct sockaddr_in from = {0};
+	socklen_t len = sizeof(from);
+	const int fd =
+		accept4(io->fd, (struct sockaddr *)&from, &len, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 	if (fd >= 0)
-		(void)lookup_new(io->data, fd);
+		(void)lookup_new(io->data, fd, &from);
 }
 
 static void listen_at_gateway(struct name_service *s, struct ev_io *io, int type)

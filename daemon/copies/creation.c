@@ -278,13 +278,29 @@ static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 	return r < 0 ? err_sys(e, r, "Cannot talk to the guest process") : 0;
 }
 
-static int check_limits(struct mosixd *d, struct err *e)
+/* Of the last places, a user gets no more than remain free. */
+static bool has_used_share(struct mosixd *d, uint32_t uid)
+{
+	const unsigned int free = COPIES_MAX - copies_count(d);
+	unsigned int own = 0;
+
+	if (!uid || free > COPIES_MAX / 8)
+		return false;
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+		own += c->uid == uid;
+	return own >= free;
+}
+
+static int check_limits(struct mosixd *d, uint32_t uid, struct err *e)
 {
 	const char *title = node_title(d, d->config.self);
 
 	if (copies_count(d) >= COPIES_MAX)
 		return err_set(e, -EAGAIN, "%s has reached its limit of %u running jobs", title,
 			       COPIES_MAX);
+	if (has_used_share(d, uid))
+		return err_set(e, -EAGAIN, "%s keeps its last places for the jobs of other users",
+			       title);
 	/* usage.c may yet open a file for each copy. */
 	return kernel_limits_check(title, copies_count(d), e);
 }
@@ -296,7 +312,7 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 	struct copy *c;
 
 	if (r == 0)
-		r = check_limits(d, e);
+		r = check_limits(d, spec->uid, e);
 	if (r == 0)
 		r = jobs_cgroup_prepare(copies_count(d) == 0, e);
 	if (r < 0)

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
@@ -105,6 +106,7 @@ static int restore_file(void *data)
 	f->flushed = f->uid && (f->flags & O_ACCMODE) == O_RDONLY; /* it may get no FLUSH */
 	f->rec = rec;
 	rec->file = f;
+	share_add(SHARE_OF_FILES, f->uid);
 	unsynced_open(f);
 	file_count_open(f);
 	if (rec->write_error)

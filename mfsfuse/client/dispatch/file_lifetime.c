@@ -10,6 +10,7 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/cache/cached_reads.h"
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/listed_inodes.h"
@@ -99,6 +100,8 @@ void file_free(struct file *f, bool at_server)
 {
 	const uint64_t age = page_copies_age();
 
+	if (f->rec)
+		share_remove(SHARE_OF_FILES, f->uid);
 	maps_close(f);
 	first_bytes_free(f);
 	listing_free(f);

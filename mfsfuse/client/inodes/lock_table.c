@@ -10,6 +10,7 @@
 #include <utlist.h>
 
 #include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 
 static uint64_t end_of(uint64_t start, uint64_t len)
@@ -28,7 +29,15 @@ static bool add_lock(struct file *f, const struct held_lock *h)
 	n->record = state_number(STATE_FILES, f->rec);
 	lock_notices_watch(f);
 	LL_PREPEND(f->locks, n);
+	share_add(SHARE_OF_LOCKS, f->uid);
 	return true;
+}
+
+static void remove_lock(struct file *f, struct held_lock *h)
+{
+	LL_DELETE(f->locks, h);
+	state_put(STATE_LOCKS, h);
+	share_remove(SHARE_OF_LOCKS, f->uid);
 }
 
 /* Removes [start, end) from the locks of @owner. */
@@ -49,8 +58,7 @@ static void cut_range(struct file *f, uint64_t owner, uint64_t start, uint64_t e
 		} else if (h->end > end) {
 			h->start = end;
 		} else {
-			LL_DELETE(f->locks, h);
-			state_put(STATE_LOCKS, h);
+			remove_lock(f, h);
 		}
 	}
 }
@@ -145,10 +153,8 @@ void lock_table_free(struct file *f)
 {
 	struct held_lock *h, *next;
 
-	LL_FOREACH_SAFE (f->locks, h, next) {
-		LL_DELETE(f->locks, h);
-		state_put(STATE_LOCKS, h);
-	}
+	LL_FOREACH_SAFE (f->locks, h, next)
+		remove_lock(f, h);
 }
 
 int lock_table_restore(void *rec)
@@ -159,6 +165,7 @@ int lock_table_restore(void *rec)
 	if (f && f->id == h->file && !f->released && f->file) {
 		lock_notices_watch(f->file);
 		LL_PREPEND(f->file->locks, h);
+		share_add(SHARE_OF_LOCKS, f->file->uid);
 	} else {
 		state_put(STATE_LOCKS, h);
 	}

@@ -9,6 +9,7 @@
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/base/saved_state.h"
+#include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/transport/outbox.h"
 
@@ -75,9 +76,10 @@ bool file_record(struct file *f, struct inode *i)
 	f->inode = i;
 	unsynced_open(f);
 	file_count_open(f);
-	f->rec = state_take(STATE_FILES);
+	f->rec = share_is_used_up(SHARE_OF_FILES, f->uid, 1) ? NULL : state_take(STATE_FILES);
 	if (!f->rec)
 		return false;
+	share_add(SHARE_OF_FILES, f->uid);
 	fill_record(f);
 	return true;
 }

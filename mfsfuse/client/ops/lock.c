@@ -15,6 +15,7 @@
 
 #include "common/cleanup.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
@@ -234,20 +235,33 @@ static void lock_or_unlock(struct call *c, bool exclusive)
 					   : is_unlock(c);
 	pthread_mutex_unlock(&c->peer->lock);
 	if (was_exclusive && !exclusive)
-		unlock_after_output(c->pid, send_after_pages, c);
+		unlock_after_output(c->pid, f->uid, send_after_pages, c);
 	else if (releases)
-		unlock_after_output(c->pid, send_lock, c);
+		unlock_after_output(c->pid, f->uid, send_lock, c);
 	else
 		send_lock(c);
+}
+
+/* An unlock in the middle of a range needs a record too, but gets more room. */
+static bool has_room_for(const struct file *f, const struct flock *lock)
+{
+	if (lock->l_type != F_UNLCK)
+		return !share_is_used_up(SHARE_OF_LOCKS, f->uid, 1);
+	return !lock->l_start || !lock->l_len || !share_is_used_up(SHARE_OF_LOCKS, f->uid, 2);
 }
 
 void client_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock,
 		  int sleep)
 {
+	const struct file *f = file_of(fi);
 	struct call *c;
 
 	if (answer_lock_marker(req, fi, lock))
 		return;
+	if (f && !has_room_for(f, lock)) {
+		fuse_reply_err(req, ENOLCK);
+		return;
+	}
 	c = lock_call(req, MFS_OP_SETLK, fi);
 	if (!c)
 		return;
@@ -422,5 +436,5 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	}
 	*held = (struct flush){req, f, fi->lock_owner};
-	unlock_after_output(fuse_req_ctx(req)->pid, resume_flush, held);
+	unlock_after_output(fuse_req_ctx(req)->pid, f->uid, resume_flush, held);
 }

@@ -15,6 +15,6 @@
  * Calls @go_on(@arg) when the job of @pid has no earlier output under way. That may be at once, or
  * in another thread, which then has the caller's current request.
  */
-void unlock_after_output(pid_t pid, void (*go_on)(void *arg), void *arg);
+void unlock_after_output(pid_t pid, uid_t uid, void (*go_on)(void *arg), void *arg);
 
 #endif

@@ -18,12 +18,16 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/scope_lock.h"
+#include "common/system/proc.h"
+#include "common/user_count.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/wire/start_thread.h"
 
-#define DECIDING_MAX 256u
+#define DECIDING_MAX 2048u
+#define USER_DECIDING_MAX 256u
 #define EVENTS_AT_ONCE 32
 #define ERRNO_SHIFT 24 /* FAN_DENY_ERRNO() of Linux 6.14 */
 
@@ -59,26 +63,52 @@ static void gate_answer(const struct gate_event *event, bool allow)
 	close(event->fd);
 }
 
+struct decider {
+	struct gate_event event;
+	uid_t uid; /* of the thread that waits */
+};
+
+static pthread_mutex_t count_lock = PTHREAD_MUTEX_INITIALIZER; /* no other is taken under it */
+
+static bool count_in(struct gate *gate, uid_t uid)
+{
+	LOCK_SCOPE(&count_lock);
+	if (gate->deciding == DECIDING_MAX || !user_count_add(&gate->users, uid, USER_DECIDING_MAX))
+		return false;
+	gate->deciding++;
+	return true;
+}
+
+static void count_out(struct gate *gate, uid_t uid)
+{
+	LOCK_SCOPE(&count_lock);
+	gate->deciding--;
+	user_count_remove(&gate->users, uid);
+}
+
 static void *gate_decider(void *arg)
 {
-	_cleanup_free_ struct gate_event *event = arg;
+	_cleanup_free_ struct decider *d = arg;
 
-	gate_answer(event, event->gate->decide(event));
-	event->gate->deciding--;
+	gate_answer(&d->event, d->event.gate->decide(&d->event));
+	count_out(d->event.gate, d->uid);
 	return NULL;
 }
 
 static bool gate_start_decider(const struct gate_event *event)
 {
-	struct gate_event *copy = malloc(sizeof(*copy));
+	struct decider *d = malloc(sizeof(*d));
 
-	if (!copy)
+	if (!d)
 		return false;
-	*copy = *event;
-	if (event->gate->deciding++ < DECIDING_MAX && thread_start(gate_decider, copy, 0) == 0)
-		return true;
-	event->gate->deciding--;
-	free(copy);
+	*d = (struct decider){*event, (uid_t)-1};
+	(void)proc_uid(event->tid, &d->uid);
+	if (count_in(event->gate, d->uid)) {
+		if (thread_start(gate_decider, d, 0) == 0)
+			return true;
+		count_out(event->gate, d->uid);
+	}
+	free(d);
 	return false;
 }
 

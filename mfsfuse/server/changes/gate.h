@@ -45,6 +45,7 @@ struct gate {
 
 	int fan; /* -1: the gate does not run */
 	atomic_uint deciding;
+	struct user_count *users; /* of the deciding threads; gate.c has its lock */
 };
 
 void gate_start(struct gate *gate);

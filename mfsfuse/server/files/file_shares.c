@@ -33,7 +33,7 @@ static struct user *find_user(uint32_t uid)
 	return u;
 }
 
-/* A quarter remains for leases, locks and connections. An administrator may change the limit. */
+/* A quarter remains for leases and connections. An administrator may change the limit. */
 static int64_t count_free(void)
 {
 	struct rlimit l = {0};

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Divides the server's descriptors among the users. A user may have as many files open as are still
- * free, so some are always left for the next user. Any thread may call these functions.
+ * free, so some are always left for the next user. An owner of record locks counts as a file.
+ * Any thread may call these functions.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_FILES_FILE_SHARES_H
 #define MOSIX_MFSFUSE_SERVER_FILES_FILE_SHARES_H

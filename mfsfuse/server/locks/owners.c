@@ -11,6 +11,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
+#include "mfsfuse/server/files/file_shares.h"
 #include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/session/connection.h"
 #include "mfsfuse/server/sharing/writers.h"
@@ -23,6 +24,7 @@ struct lock_owner_key {
 struct lock_owner {
 	struct lock_owner_key key;
 	int fd;
+	uint32_t uid; /* has @fd in its share; root after an upgrade */
 	struct writer *writer;
 	atomic_bool closed; /* the file was closed during a request, perhaps finally */
 	atomic_bool shared; /* another copy of the job may hold the description too */
@@ -49,6 +51,7 @@ static void lock_owner_free(struct lock_owner *o)
 	FAIL_POINT("mfs/locks-end");
 	lock_offer_withdraw(o->fd);
 	writer_close(o->writer, o->fd);
+	file_shares_return(o->uid);
 	free(o);
 }
 
@@ -83,12 +86,14 @@ int lock_owner_new(const struct request *rq, int fd, struct lock_owner **ret)
 	struct lock_owner *o = calloc(1, sizeof(*o)), *other = NULL;
 	bool added;
 
-	if (!o || fd < 0) {
+	if (!o || fd < 0 || file_shares_check(rq->h.uid, rq->h.flags & MFS_FLAG_RETAKE) < 0 ||
+	    !file_shares_take(rq->h.uid)) {
 		free(o);
 		fd_close(fd);
 		return -ENOLCK;
 	}
 	o->key = request_lock_owner_key(rq);
+	o->uid = rq->h.uid;
 	o->refs = 1;
 	o->file = rq->h.file;
 	o->fd = fd;
@@ -273,7 +278,8 @@ int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
 {
 	struct lock_owner *o = calloc(1, sizeof(*o));
 
-	if (!o) {
+	if (!o || !file_shares_take(0)) {
+		free(o);
 		fd_close(saved->fd);
 		return -ENOMEM;
 	}
