@@ -135,11 +135,11 @@ static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
 {
 	const struct destination *d = s->d;
 	int r = wiped_areas_restore(d->extra, pid, inner);
-	struct rlimit limit;
+	struct rlimit limits[RLIM_NLIMITS];
 
 	s->site = inject_find_site(pid);
 	s->has_cpu_limit |=
-		prlimit(pid, RLIMIT_CPU, NULL, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
+		proc_limits(pid, limits) == 0 && limits[RLIMIT_CPU].rlim_cur != RLIM_INFINITY;
 	if (r == -ENOTSUP)
 		r = worker_warn(d->w, "A 32-bit process and its later children may draw the same "
 				      "random numbers. criu 4.2 avoids that.");

@@ -242,3 +242,36 @@ void proc_fds_done(struct proc_fds *f)
 {
 	dir_closep(&f->stream);
 }
+
+static rlim_t take_limit(const char **text)
+{
+	uint64_t value;
+
+	*text += strspn(*text, " ");
+	if (number_take(text, 10, &value))
+		return value;
+	*text += strcspn(*text, " "); /* "unlimited" */
+	return RLIM_INFINITY;
+}
+
+/* The lines are in the order of the resources. */
+int proc_limits(pid_t pid, struct rlimit ret[RLIM_NLIMITS])
+{
+	const size_t name_width = 26;
+	_cleanup_free_ char *text = NULL;
+	const int r = proc_read(pid, "limits", &text);
+	const char *line;
+
+	if (r < 0)
+		return r;
+	line = strchr(text, '\n');
+	for (size_t i = 0; i < RLIM_NLIMITS; i++) {
+		if (!line || strlen(++line) < name_width)
+			return -EIO;
+		line += name_width;
+		ret[i].rlim_cur = take_limit(&line);
+		ret[i].rlim_max = take_limit(&line);
+		line = strchr(line, '\n');
+	}
+	return 0;
+}

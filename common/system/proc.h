@@ -9,6 +9,7 @@
 #include <dirent.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/resource.h>
 #include <sys/types.h>
 
 /* /proc appends this to the name of a file that has lost that name. */
@@ -73,5 +74,8 @@ bool proc_fds_next(struct proc_fds *f);
 /* True if the current link reads @target, such as "pipe:[7]", of less than 64 bytes. */
 bool proc_fds_is(const struct proc_fds *f, const char *target);
 void proc_fds_done(struct proc_fds *f);
+
+/* Reads the resource limits. prlimit() would need CAP_SYS_RESOURCE, which root may lack. */
+int proc_limits(pid_t pid, struct rlimit ret[RLIM_NLIMITS]);
 
 #endif

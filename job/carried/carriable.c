@@ -215,14 +215,14 @@ static enum carried_mode judge_file(struct search *s, struct holding *h, const s
 /* Returns 0 unless the process has more pipes than a job has streams. */
 static uint64_t find_spare_end(struct snapshot *job, pid_t pid)
 {
-	struct rlimit files;
+	struct rlimit limits[RLIM_NLIMITS];
 	size_t pipes = 0;
 
 	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
 		pipes += h->pid == pid && holding_is(h, "pipe:");
-	if (pipes <= LINK_EXTRA_MAX || prlimit(pid, RLIMIT_NOFILE, NULL, &files) < 0)
+	if (pipes <= LINK_EXTRA_MAX || proc_limits(pid, limits) < 0)
 		return 0;
-	return MAX(files.rlim_cur, DEPUTY_FDS) - DEPUTY_FDS;
+	return MAX(limits[RLIMIT_NOFILE].rlim_cur, DEPUTY_FDS) - DEPUTY_FDS;
 }
 
 /* The ends of a pipe are R_OK and W_OK. */

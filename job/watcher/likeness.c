@@ -53,12 +53,12 @@ static const char *find_tight_limit(pid_t pid)
 		{RLIMIT_NOFILE, 512, "may open fewer than 512 files; raise ulimit -n"},
 		{RLIMIT_FSIZE, RLIM_INFINITY, "has a limit on the size of files; lift ulimit -f"},
 	};
-	struct rlimit limit;
+	struct rlimit limits[RLIM_NLIMITS];
 
+	if (proc_limits(pid, limits) < 0)
+		return "";
 	for (size_t i = 0; i < ARRAY_SIZE(needs); i++) {
-		if (prlimit(pid, needs[i].resource, NULL, &limit) < 0)
-			return "";
-		if (limit.rlim_cur < needs[i].least)
+		if (limits[needs[i].resource].rlim_cur < needs[i].least)
 			return needs[i].obstacle;
 	}
 	return NULL;

@@ -15,53 +15,10 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include "common/number.h"
 #include "common/system/proc.h"
 #include "common/system/scheduling.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/process.h"
-
-#define LIMIT_NAME_WIDTH 26
-
-struct resource_limit {
-	uint64_t soft, hard;
-};
-
-static uint64_t parse_limit(const char **text)
-{
-	uint64_t value;
-
-	*text += strspn(*text, " ");
-	if (number_take(text, 10, &value))
-		return value;
-	*text += strcspn(*text, " "); /* "unlimited" */
-	return RLIM_INFINITY;
-}
-
-/*
- * Reads the limits from /proc, whose lines are ordered by resource number. prlimit() would need
- * CAP_SYS_RESOURCE, which root may lack.
- */
-static int read_limits(pid_t pid, struct resource_limit ret[RLIM_NLIMITS])
-{
-	_cleanup_free_ char *text = NULL;
-	const char *line;
-	int r;
-
-	r = proc_read(pid, "limits", &text);
-	if (r < 0)
-		return r;
-	line = strchr(text, '\n');
-	for (size_t i = 0; i < RLIM_NLIMITS; i++) {
-		if (!line || strlen(++line) < LIMIT_NAME_WIDTH)
-			return -EIO;
-		line += LIMIT_NAME_WIDTH;
-		ret[i].soft = parse_limit(&line);
-		ret[i].hard = parse_limit(&line);
-		line = strchr(line, '\n');
-	}
-	return 0;
-}
 
 static bool is_limited(const Mosix__JobSpec *s, uint32_t resource)
 {
@@ -72,7 +29,7 @@ static bool is_limited(const Mosix__JobSpec *s, uint32_t resource)
 	return false;
 }
 
-static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct resource_limit *own)
+static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct rlimit *own)
 {
 	Mosix__Rlimit *l;
 
@@ -84,21 +41,21 @@ static int add_limit(Mosix__JobSpec *s, uint32_t resource, const struct resource
 	mosix__rlimit__init(l);
 	l->has_resource = l->has_soft = l->has_hard = true;
 	l->resource = resource;
-	l->soft = own->soft;
-	l->hard = own->hard;
+	l->soft = own->rlim_cur;
+	l->hard = own->rlim_max;
 	s->rlimits[s->n_rlimits++] = l;
 	return 0;
 }
 
-static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct resource_limit *own,
+static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct rlimit *own,
 		       struct err *e)
 {
 	if (l->resource >= RLIM_NLIMITS || l->soft > l->hard)
 		return err_set(e, -EINVAL, "Resource limit %u is out of range", l->resource);
 	if (c->uid == 0)
 		return 0;
-	if (l->hard > own[l->resource].hard)
-		l->hard = own[l->resource].hard;
+	if (l->hard > own[l->resource].rlim_max)
+		l->hard = own[l->resource].rlim_max;
 	if (l->soft > l->hard)
 		l->soft = l->hard;
 	return 0;
@@ -106,12 +63,12 @@ static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct re
 
 static int set_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
 {
-	struct resource_limit own[RLIM_NLIMITS];
+	struct rlimit own[RLIM_NLIMITS];
 	int r;
 
 	if (s->n_rlimits > RLIM_NLIMITS)
 		return err_set(e, -EINVAL, "Too many resource limits");
-	r = read_limits(c->process.pid, own);
+	r = proc_limits(c->process.pid, own);
 	if (r < 0)
 		return err_sys(e, r, "Cannot read the caller's resource limits");
 	for (size_t i = 0; r == 0 && i < s->n_rlimits; i++)

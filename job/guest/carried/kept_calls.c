@@ -241,9 +241,9 @@ static const struct carried_entry *find_entry(const struct carried *c, const str
 /* The deputy would not obey it. */
 static bool has_size_limit(pid_t tid)
 {
-	struct rlimit size;
+	struct rlimit limits[RLIM_NLIMITS];
 
-	return prlimit(tid, RLIMIT_FSIZE, NULL, &size) < 0 || size.rlim_cur != RLIM_INFINITY;
+	return proc_limits(tid, limits) < 0 || limits[RLIMIT_FSIZE].rlim_cur != RLIM_INFINITY;
 }
 
 bool kept_call_spares_pull(struct carried *c, const struct held_call *call)
