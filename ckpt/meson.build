@@ -226,7 +226,7 @@ executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/
 )
 
 executable('mosix-verify', 'verify/main.c', 'verify/named_files.c', 'verify/records.c',
-  'verify/locked_files.c',
+  'verify/locked_files.c', 'verify/preview.c',
   c_args: ['-DMOSIX_LIBEXECDIR="' + libexecdir + '"'],
   dependencies: dep_ckpt_worker,
   install: true,

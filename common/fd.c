@@ -310,6 +310,11 @@ int memfd_from(const char *name, const void *data, size_t len)
 	return steal_fd(&fd);
 }
 
+bool path_exists(const char *path)
+{
+	return syscall(SYS_faccessat2, AT_FDCWD, path, F_OK, AT_EACCESS) == 0;
+}
+
 int path_absolute(const char *path, char *ret, size_t size)
 {
 	const char *name = basename(path);

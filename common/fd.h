@@ -71,6 +71,8 @@ int file_create_at(int dirfd, const char *path, const void *data, size_t len, mo
  */
 int memfd_from(const char *name, const void *data, size_t len);
 
+/* Unlike access(), this looks with the effective user and capabilities. Sets errno if false. */
+bool path_exists(const char *path);
 /* Makes @path absolute. If its directory exists, the result has no link or ".." before the name. */
 int path_absolute(const char *path, char *ret, size_t size);
 

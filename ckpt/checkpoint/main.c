@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -20,20 +21,40 @@
 #include "ckpt/transfer/transfer.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
+#include "common/system/confine.h"
 #include "common/version.h"
 
 #define SEND_ERROR_MS 1000
 
-/*
- * Switches to the job's user. The real user stays root, so the job's user can neither trace this
- * process nor read its key.
- */
-static int become_user(const Mosix__JobSpec *spec)
+/* A save must still open the job's root (kept_open_root()); a parked image belongs to root. */
+static int drop_rights(const Mosix__JobSpec *spec, bool saves, bool as_root)
 {
-	if (setgroups(spec->n_groups, spec->groups) < 0 || setegid(spec->gid) < 0 ||
-	    seteuid(spec->uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
+	const uint64_t tracing = saves ? CAP_BIT(CAP_SYS_PTRACE) : 0;
+	int r;
+
+	if (spec->uid && !as_root)
+		return confine_as_agent(spec->uid, spec->gid, spec->groups, spec->n_groups, tracing,
+					CALLS_OF_AGENT);
+	if (!as_root && (setgroups(spec->n_groups, spec->groups) < 0 || setegid(spec->gid) < 0))
 		return -errno;
-	return 0;
+	r = spec->uid ? confine_capabilities(tracing | CAP_BIT(CAP_SETUID) | CAP_BIT(CAP_SETGID))
+		      : 0;
+	return r < 0 ? r : call_filter_install(CALLS_OF_AGENT);
+}
+
+/* A checkpoint is a file that the job writes. Only the hard limit counts, because the job could
+ * raise the soft one. */
+static void limit_file_size(const Mosix__JobSpec *spec)
+{
+	struct rlimit size;
+
+	if (getrlimit(RLIMIT_FSIZE, &size) < 0)
+		return;
+	size.rlim_cur = size.rlim_max;
+	for (size_t i = 0; spec && i < spec->n_rlimits; i++)
+		if (spec->rlimits[i]->resource == RLIMIT_FSIZE)
+			size.rlim_cur = MIN(size.rlim_max, spec->rlimits[i]->hard);
+	(void)setrlimit(RLIMIT_FSIZE, &size);
 }
 
 int store_as_user(struct store *s, int (*fn)(void *arg), void *arg)
@@ -62,6 +83,7 @@ static int run_order(struct store *s, const char *verb, const char *tree)
 {
 	const bool parks = strcmp(verb, "park") == 0,
 		   as_root = parks || strcmp(verb, "resume") == 0;
+	const bool saves = parks || strcmp(verb, "save") == 0;
 	int r;
 
 	if (!s->request || !s->request->spec || s->request->key.len != KEY_SIZE ||
@@ -72,22 +94,35 @@ static int run_order(struct store *s, const char *verb, const char *tree)
 			       "an older MOSIX started the job; move it once, then try again");
 	s->tree_fd = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	r = s->tree_fd < 0 ? -errno : 0;
-	if (r == 0 && !as_root)
-		r = become_user(s->request->spec);
+	if (r == 0)
+		r = drop_rights(s->request->spec, saves, as_root);
 	if (r == 0 && prctl(PR_SET_PDEATHSIG, SIGTERM) < 0)
 		r = -errno;
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot reach the files of the job's home");
-	return parks || strcmp(verb, "save") == 0 ? store_save(s) : store_load(s);
+	if (!saves)
+		return store_load(s);
+	limit_file_size(parks ? NULL : s->request->spec);
+	r = store_save(s);
+	limit_file_size(NULL);
+	if (r == -EFBIG && !parks)
+		err_wrap(&s->err, r,
+			 "A checkpoint must obey the job's limit on files (ulimit -Hf)");
+	return r;
 }
 
 static int hold_files(struct store *s, const char *tree)
 {
+	int r;
+
 	if (!s->request || !s->request->spec || !s->request->path ||
 	    !is_parked_image(s->request->path))
 		return -EPROTO;
 	s->tree_fd = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	return s->tree_fd < 0 ? -errno : holder_run(s);
+	if (s->tree_fd < 0)
+		return -errno;
+	r = drop_rights(s->request->spec, false, true);
+	return r < 0 ? r : holder_run(s);
 }
 
 static int report_result(struct store *s, int result)
@@ -115,6 +150,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN);
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0)
 		setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
 	s.request = msg_read_file(&mosix__checkpoint_request__descriptor, STORE_REQUEST_FD);

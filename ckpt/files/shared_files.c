@@ -98,7 +98,7 @@ static bool is_job_memory(const struct proc_file *file)
 	read_name(file, name);
 	return tasks_is_kernel_file(name) ||
 	       (path_is_within(name, OWN_SHM_USUAL) &&
-		access(proc_path(file->pid, "root" OWN_SHM_IN_FAMILY).s, F_OK) < 0);
+		!path_exists(proc_path(file->pid, "root" OWN_SHM_IN_FAMILY).s));
 }
 
 /* Packages replace their files, and the C library checks the age of what it finds in the caches. */
@@ -288,7 +288,7 @@ static bool is_deputy(const struct search *s, pid_t pid)
 
 	return readlink(proc_path(pid, "exe").s, program, sizeof(program) - 1) > 0 &&
 	       strstr(program, "/bin/mosix-run") &&
-	       access(proc_path(s->init, "root/proc/%d", (int)pid).s, F_OK) == 0;
+	       path_exists(proc_path(s->init, "root/proc/%d", (int)pid).s);
 }
 
 static int check_local_user(void *arg, const struct proc_file *file)

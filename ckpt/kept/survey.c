@@ -20,6 +20,7 @@
 #include "common/files/mount_point.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
+#include "common/system/reserved_ids.h"
 
 #define COARSE_SECONDS 2 /* of file times */
 #define ACL_MAX 1024
@@ -37,6 +38,9 @@ int kept_open_root(const Kept__List *list)
 	if (r < 0)
 		return r;
 	root = open_resolved(AT_FDCWD, proc_path(list->init, "root").s, O_PATH | O_DIRECTORY, 0);
+	/* Nothing else needs that capability. */
+	if (getuid() == AGENT_UID)
+		usual = (struct capabilities){0};
 	r = capabilities_call(SYS_capset, &usual);
 	return r < 0 ? r : steal_fd(&root);
 }

@@ -16,6 +16,7 @@
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "common/clock.h"
+#include "common/fd.h"
 #include "common/number.h"
 
 #define EXEC_MS 1000 /* how long the child of a vfork() may take to execute its program */
@@ -80,7 +81,7 @@ static void check_timers(struct look *l, pid_t pid)
 	for (const char *t = text; (t = strstr(t, key)); t += sizeof(key) - 1) {
 		const int tid = (int)number_after(t, key, 10);
 
-		if (access(proc_path(pid, "task/%d", tid).s, F_OK) < 0 && errno == ENOENT)
+		if (!path_exists(proc_path(pid, "task/%d", tid).s) && errno == ENOENT)
 			look_report_process(l, RESOURCE_ORPHAN_TIMER, pid, NULL);
 	}
 }

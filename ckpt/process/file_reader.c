@@ -47,7 +47,7 @@ int file_reader_as_root(int (*fn)(void *arg), void *arg)
 
 	if (capabilities_call(SYS_capget, &c) < 0)
 		return -1;
-	user = (uid_t)setfsuid(0);
+	user = (uid_t)setfsuid(getuid());
 	r = fn(arg);
 	setfsuid(user);
 	return user && capabilities_call(SYS_capset, &c) < 0 ? -1 : r;

@@ -15,9 +15,9 @@
 int file_reader_become(const struct file_user *user);
 /* Calls @fn without that extra right, and returns its result or a negative errno. */
 int file_reader_as_user(int (*fn)(void *arg), void *arg);
-/* Calls @fn as root, whoever the thread is now. Returns its result, or -1. */
+/* Calls @fn as the real user, root or AGENT_UID, whoever the thread is now. May return -1. */
 int file_reader_as_root(int (*fn)(void *arg), void *arg);
-/* Calls ioctl() as root, as mosix-mfs demands (common/mfs/ioctl.h), whoever the thread is now. */
+/* Calls ioctl() in that way, as mosix-mfs demands (common/mfs/ioctl.h). */
 int file_reader_ioctl(int fd, unsigned long request, void *arg);
 
 #endif

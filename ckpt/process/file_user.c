@@ -3,12 +3,31 @@
 #include "ckpt/process/file_user.h"
 
 #include <errno.h>
+#include <stdbool.h>
 #include <sys/fsuid.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/system/reserved_ids.h"
+
+#define FILE_CAPABILITIES (1u << CAP_DAC_OVERRIDE | 1u << CAP_DAC_READ_SEARCH)
+
+/* An agent is the user already, and only switches its capabilities on or off. */
+static int use_capabilities(bool on)
+{
+	struct capabilities c;
+	const int r = capabilities_call(SYS_capget, &c);
+
+	if (r < 0)
+		return r;
+	c.sets[0].effective = c.sets[0].permitted & (on ? ~0u : ~FILE_CAPABILITIES);
+	return capabilities_call(SYS_capset, &c);
+}
+
 int file_user_become(const struct file_user *user)
 {
+	if (getuid() == AGENT_UID)
+		return user->uid == geteuid() ? use_capabilities(false) : -EPERM;
 	/* Avoid glibc's setgroups(), which would change every thread. */
 	if (syscall(SYS_setgroups, user->group_count, user->groups) < 0)
 		return -errno;
@@ -22,6 +41,8 @@ int file_user_become(const struct file_user *user)
 
 int file_user_become_root(void)
 {
+	if (getuid() == AGENT_UID)
+		return use_capabilities(true);
 	setfsuid(0);
 	setfsgid(0);
 	return syscall(SYS_setgroups, 0, NULL) < 0 ? -errno : 0;

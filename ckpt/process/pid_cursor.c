@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -69,16 +70,19 @@ static int probe(pid_t init, uint32_t value, bool gives_back, uint32_t *ret_pid)
 {
 	_cleanup_fd_ int own = open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
 	_cleanup_fd_ int target = open(proc_path(init, "ns/pid").s, O_RDONLY | O_CLOEXEC);
+	/* An inspector has done so for good, while it was root. */
+	const bool has_entered =
+		tasks_namespace(getpid(), "pid_for_children") == tasks_namespace(init, "pid");
 	int p[2], status;
 	pid_t child;
 
 	if (own < 0 || target < 0 || pipe2(p, O_CLOEXEC) < 0)
 		return -errno;
 	_cleanup_fd_ int rd = p[0], wr = p[1];
-	if (setns(target, CLONE_NEWPID) < 0)
+	if (!has_entered && setns(target, CLONE_NEWPID) < 0)
 		return -errno;
 	child = start_visit((struct visit){value, gives_back, wr});
-	if (setns(own, CLONE_NEWPID) < 0)
+	if (!has_entered && setns(own, CLONE_NEWPID) < 0)
 		return -errno;
 	if (child < 0)
 		return child;

@@ -6,11 +6,9 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "ckpt/checkpoint/child_files.h"
@@ -27,11 +25,13 @@
 #include "ckpt/kept/wording.h"
 #include "ckpt/verify/locked_files.h"
 #include "ckpt/verify/named_files.h"
+#include "ckpt/verify/preview.h"
 #include "ckpt/verify/records.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/system/confine.h"
 #include "common/system/saved_mounts.h"
 #include "common/version.h"
 #include "common/witness/request.h"
@@ -42,7 +42,7 @@
 static const Mosix__VerifyRequest *request;
 static struct verify_report report;
 static bool original_runs;
-static int root;
+static int root, scratch;
 
 /* One checkpoint file: that of a job, or of a member of a family. */
 struct member {
@@ -62,20 +62,20 @@ static void member_done(struct member *m)
 	msg_free(m->view);
 }
 
-/* The real user stays root, so the caller can neither trace this process nor read its key. */
-static void become_user(void)
+/* Gets a directory for the images and a way to the write tracker, and gives up root. */
+static int become_caller(void)
 {
 	const Mosix__JobSpec *user = request->caller;
+	int r = scratch = images_open(IMAGES_BYTES);
 
-	if (setgroups(user->n_groups, user->groups) < 0 || setegid(user->gid) < 0 ||
-	    seteuid(user->uid) < 0 || prctl(PR_SET_DUMPABLE, 0) < 0)
-		_exit(1);
-}
-
-static void become_root(void)
-{
-	if (seteuid(0) < 0 || setegid(0) < 0)
-		_exit(1);
+	if (r >= 0 && fchownat(scratch, ".", user->uid, (gid_t)-1, 0) < 0)
+		r = -errno;
+	if (r >= 0 && !original_runs && !request->only_contents)
+		r = preview_prepare(user->uid);
+	if (r < 0)
+		return r;
+	return confine_as_agent(user->uid, user->gid, user->groups, user->n_groups,
+				user->uid ? 0 : UINT64_MAX, CALLS_OF_AGENT);
 }
 
 static void add_obstacle(const char *check, const struct err *e)
@@ -85,17 +85,18 @@ static void add_obstacle(const char *check, const struct err *e)
 
 /* ------------------------------------------------------------------ the checkpoint */
 
+/* The members of a family use the directory in turn. */
 static int make_images(void)
 {
-	_cleanup_fd_ int dir = -1;
-	int r;
+	_cleanup_dir_ DIR *dir = NULL;
+	const struct dirent *entry;
+	int r = fd_opendir(scratch, ".", &dir);
 
-	become_root();
-	r = dir = images_open(IMAGES_BYTES);
-	if (dir >= 0 && fchownat(dir, ".", request->caller->uid, (gid_t)-1, 0) < 0)
+	while (r == 0 && (entry = readdir(dir)))
+		(void)unlinkat(scratch, entry->d_name, 0);
+	if (r == 0 && (r = fcntl(scratch, F_DUPFD_CLOEXEC, 0)) < 0)
 		r = -errno;
-	become_user();
-	return r < 0 ? r : steal_fd(&dir);
+	return r;
 }
 
 static void check_base(const struct series *series, const struct checkpoint_file *file)
@@ -202,7 +203,7 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 	return r;
 }
 
-static void report_later_write(void *arg, const char *text)
+static void report_later_write(const char *text)
 {
 	verify_report_add(&report, "files", false, "%s", text);
 }
@@ -226,12 +227,11 @@ static void preview_later_writes(const struct member *m)
 		kept_name_for_witness(f, &further);
 	}
 	witness_pack_file(&further, &(struct witness_file){WITNESS_RESTORES, 0, request->path});
-	witness_preview(m->file.head.fields, &ask, &further, report_later_write, NULL);
+	preview_ask(m->file.head.fields, &ask, &further, report_later_write);
 	free(further.data);
 }
 
-/* These steps take the user's rights by themselves. */
-static int check_as_root(const struct member *m, const struct job_tree *tree)
+static int check_names(const struct member *m, const struct job_tree *tree)
 {
 	const struct taken_names_job names = {.images = m->records.images,
 					      .kept = m->kept,
@@ -240,13 +240,11 @@ static int check_as_root(const struct member *m, const struct job_tree *tree)
 					      .original_runs = original_runs};
 	int r;
 
-	become_root();
 	r = former_init_use(m->records.images, tree);
 	if (r == 0)
 		r = taken_names_find(&names, &report.findings);
 	if (r == 0 && !original_runs)
 		preview_later_writes(m);
-	become_user();
 	return r;
 }
 
@@ -271,7 +269,7 @@ static int check_files(const struct series *series, struct member *m, struct nam
 		add_obstacle("mounts", &e);
 	r = m->kept ? check_kept(series, m, files.keeps_output) : 0;
 	if (r == 0)
-		r = check_as_root(m, &tree);
+		r = check_names(m, &tree);
 	locked_files_report(&files, m->kept, m->file.head.fields->spec->renumber_files,
 			    m->file.head.fields->spec->home_numbers);
 	return r < 0 ? r : named_files_check(&files);
@@ -353,6 +351,7 @@ int main(int argc, char **argv)
 	struct checkpoint_keys keys;
 	struct series series;
 	struct err e;
+	int r;
 
 	version_exit_if_asked(argc, argv);
 	request = argc == 2 ? msg_read_file(&mosix__verify_request__descriptor, REQUEST_FD) : NULL;
@@ -368,8 +367,12 @@ int main(int argc, char **argv)
 		return 1;
 	FAIL_POINT("verify/started");
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "0");
-	become_user();
-	if (series_open(&series, root, request->path, keys, &e) < 0)
+	r = become_caller();
+	FAIL_POINT("verify/confined");
+	if (r < 0)
+		verify_report_add(&report, "seal", true,
+				  "cannot make a directory for the images: %s", strerror(-r));
+	else if (series_open(&series, root, request->path, keys, &e) < 0)
 		add_obstacle("seal", &e);
 	else
 		examine_all(&series);

@@ -9,6 +9,9 @@
 #include <stdint.h>
 #include <sys/ioctl.h>
 
+/* While this file exists, mosix-mfs also answers the mere questions of AGENT_UID. */
+#define MFS_ANSWERS_AGENTS "/run/mosix/mfs-answers-agents"
+
 #define MFS_LOCKS_MAX 120
 
 struct mfs_record_lock {

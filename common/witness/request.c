@@ -156,27 +156,3 @@ void witness_speak_for(uint64_t job)
 	if (witness_is_following(job))
 		(void)ask_here(&m);
 }
-
-void witness_preview(const Mosix__CheckpointHead *head, struct witness_request *m,
-		     const struct packer *further, void (*say)(void *arg, const char *text),
-		     void *arg)
-{
-	struct unpacker lines;
-	const char *line;
-
-	m->kind = WITNESS_PREVIEW;
-	m->first_start_usec = head->spec->first_start_usec;
-	m->uid = head->spec->uid;
-	m->gid = head->spec->gid;
-	if (!m->first_start_usec || head->spec->parent || head->id.len != sizeof(m->checkpoint))
-		return;
-	memcpy(m->checkpoint, head->id.data, sizeof(m->checkpoint));
-	if (witness_ask(-1, m, further) < 0) {
-		say(arg,
-		    "mosix-mfsd does not answer, so nothing would be cut from the job's files; "
-		    "see mosixctl check");
-		return;
-	}
-	for (lines = witness_data(m); (line = witness_next_line(&lines));)
-		say(arg, line);
-}

@@ -95,9 +95,5 @@ void witness_set_root(uint64_t child, uint64_t root);
 uint64_t witness_root_of(uint64_t job);
 /* Lets the caller add a line to the output of @job without counting as somebody else. */
 void witness_speak_for(uint64_t job);
-/* Says what a restore would cut, set aside or warn of. @m has flags and files. Changes no file. */
-void witness_preview(const Mosix__CheckpointHead *head, struct witness_request *m,
-		     const struct packer *further, void (*say)(void *arg, const char *text),
-		     void *arg);
 
 #endif

@@ -11,7 +11,9 @@
 #include <sys/sem.h>
 #include <sys/shm.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -70,7 +72,8 @@ void ipc_names_add_keys(struct ipc_names *list, pid_t init)
 	union status s = {0};
 	char key[16];
 
-	if (ns < 0 || setns(ns, CLONE_NEWIPC) < 0)
+	if (tasks_namespace(init, "ipc") != tasks_namespace(getpid(), "ipc") &&
+	    setns(ns, CLONE_NEWIPC) < 0)
 		return;
 	for (enum kind k = 0; k < ARRAY_SIZE(kinds); k++) {
 		const int last = control(k, 0, kinds[k].info, &s);

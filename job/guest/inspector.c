@@ -4,17 +4,24 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdalign.h>
 #include <string.h>
 #include <sys/pidfd.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/ioctl.h"
 #include "common/system/child.h"
+#include "common/system/confine.h"
+#include "common/system/proc.h"
+#include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 
 struct packet {
@@ -27,13 +34,64 @@ static size_t packet_size(size_t data_size)
 	return offsetof(struct packet, data) + data_size;
 }
 
+static bool has_capability(unsigned long cap)
+{
+	return prctl(PR_CAPBSET_READ, cap, 0, 0, 0) > 0;
+}
+
+static uint64_t needed_capabilities(const struct job_copy *c, enum inspector_rights rights)
+{
+	/* A confined node may have only the wider one of each pair. */
+	const uint64_t to_read =
+		CAP_BIT(CAP_SYS_PTRACE) |
+		CAP_BIT(has_capability(CAP_DAC_READ_SEARCH) ? CAP_DAC_READ_SEARCH
+							    : CAP_DAC_OVERRIDE) |
+		CAP_BIT(has_capability(CAP_CHECKPOINT_RESTORE) ? CAP_CHECKPOINT_RESTORE
+							       : CAP_SYS_ADMIN);
+
+	if (rights == INSPECTOR_MEASURES)
+		return to_read | CAP_BIT(CAP_NET_ADMIN);
+	if (rights == INSPECTOR_WATCHES)
+		return to_read | CAP_BIT(CAP_SYS_ADMIN);
+	if (rights == INSPECTOR_READS_NETWORK)
+		return to_read | CAP_BIT(CAP_NET_ADMIN) |
+		       (c->spec->network ? CAP_BIT(CAP_SYS_ADMIN) : 0);
+	return to_read;
+}
+
+/* Fails only if the job has ended, and then there is nothing to find. */
+static void enter_namespace(pid_t init, const char *name)
+{
+	_cleanup_fd_ int ns = proc_open(init, name);
+
+	(void)setns(ns, 0);
+}
+
+static int give_up_root(const struct job_copy *c, enum inspector_rights rights)
+{
+	const struct file_user user = job_spec_user(c->spec);
+
+	/* A mosix-mfs from before 0.9.0 tells only root about the job's locks. */
+	if (rights == INSPECTOR_IS_ROOT || !user.uid || !path_exists(MFS_ANSWERS_AGENTS))
+		return 0;
+	if (rights == INSPECTOR_MEASURES)
+		enter_namespace(c->init, "ns/ipc");
+	if (rights == INSPECTOR_READS_PIDS)
+		enter_namespace(c->init, "ns/pid");
+	return confine_as_agent(user.uid, user.gid, user.groups, user.group_count,
+				needed_capabilities(c, rights),
+				rights == INSPECTOR_TRACES ? CALLS_OF_TRACER : CALLS_OF_AGENT);
+}
+
 __attribute__((noreturn)) static void answer_questions(const struct inspector *i, int sk)
 {
 	const struct inspection *kind = i->kind;
 	struct packet question, answer;
 
+	if (give_up_root(i->copy, kind->rights) < 0)
+		_exit(CHILD_FAILED);
 	while (recv(sk, &question, sizeof(question), 0) > 0) {
-		/* A change of its user cancels the signal at the guest's death. */
+		/* In root, a change of the user cancels the signal at the guest's death. */
 		alarm(INSPECTOR_SECONDS_MAX);
 		memset(&answer, 0, packet_size(kind->answer_size));
 		answer.result = kind->answer(i->copy, question.data, answer.data);

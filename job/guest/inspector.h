@@ -23,11 +23,23 @@
 /* Gets the answer, or NULL if there is none. It may stop the inspector or ask it again. */
 typedef void inspector_done_fn(void *arg, void *answer);
 
+/* What an inspector may do besides what the job's user may. SECURITY.md has the capabilities. */
+enum inspector_rights {
+	INSPECTOR_READS,         /* it may look at all processes and files */
+	INSPECTOR_MEASURES,      /* and at taskstats, and it is in the job's IPC namespace */
+	INSPECTOR_READS_PIDS,    /* and its children are in the job's PID namespace */
+	INSPECTOR_READS_NETWORK, /* and at all of sockets, also in the job's own network */
+	INSPECTOR_WATCHES,       /* and it may use fanotify */
+	INSPECTOR_TRACES,        /* and it may use ptrace() */
+	INSPECTOR_IS_ROOT,
+};
+
 struct inspection {
 	const char *name; /* of the process */
 	/* Runs in the inspector, and fills the zeroed @ret. Returns 0 or a negative errno. */
 	int (*answer)(const struct job_copy *c, const void *question, void *ret);
 	size_t question_size, answer_size;
+	enum inspector_rights rights;
 };
 
 /* The owner sets the first three fields, and leaves the others zeroed. */

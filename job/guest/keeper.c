@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
+#include "common/system/confine.h"
 
 __attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cgroup)
 {
@@ -25,6 +26,9 @@ __attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cg
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	close_range(0, STDERR_FILENO, 0);
+	/* Root owns the files of the cgroup. */
+	(void)confine_capabilities(CAP_BIT(CAP_KILL));
+	(void)call_filter_install(CALLS_OF_AGENT);
 	while (poll(p, 2, -1) < 0 || !(p[0].revents & POLLHUP)) {
 		if (read(timer, &ticks, sizeof(ticks)) > 0)
 			(void)cgroup_freeze(cgroup, 0);

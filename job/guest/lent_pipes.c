@@ -118,7 +118,7 @@ static void on_searched(void *arg, void *answer)
 static void on_timer(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	static const struct inspection kind = {"mosix-pipes", find_closed, sizeof(pipes.lent),
-					       sizeof(pipes.lent)};
+					       sizeof(pipes.lent), INSPECTOR_READS};
 
 	if (inspector_is_busy(&pipes.inspector))
 		return;

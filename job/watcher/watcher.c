@@ -28,6 +28,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/hash.h"
+#include "common/system/confine.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 #include "job/watcher/divert.h"
@@ -291,7 +292,8 @@ static int start_watching(struct watcher *w, int init_fd, struct err *e)
 		return err_sys(e, -errno, "mosix-watcher cannot become user %u", s->uid);
 	r = exec_stops_new(&w->stops, w->init, on_exec, w, e);
 	if (r == 0 &&
-	    (setns(init_fd, CLONE_NEWUSER) < 0 || !keep_capabilities(1u << CAP_SYS_PTRACE)))
+	    (setns(init_fd, CLONE_NEWUSER) < 0 || !keep_capabilities(1u << CAP_SYS_PTRACE) ||
+	     call_filter_install(CALLS_OF_TRACER) < 0))
 		return err_sys(e, -errno, "mosix-watcher cannot give up its rights");
 	return r;
 }

@@ -6,6 +6,7 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +17,9 @@
 #include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/err.h"
+#include "common/fd.h"
 #include "common/log.h"
+#include "common/mfs/ioctl.h"
 #include "common/net/cluster_key.h"
 #include "common/number.h"
 #include "common/scope_lock.h"
@@ -264,6 +267,7 @@ static int start_client(struct err *e)
 	if (r < 0)
 		return r;
 	if (!opt.standalone) {
+		fd_close(open(MFS_ANSWERS_AGENTS, O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
 		callers_init();
 		ops.wake_fd = closes_open_wake_fd();
 		r = dlink_start(&ops);

@@ -377,5 +377,6 @@ static int search(const struct job_copy *c, const void *question, void *answer)
 	return 0;
 }
 
-const struct inspection candidate_search = {
-	"mosix-split", search, sizeof(struct candidate_question), sizeof(struct candidate)};
+const struct inspection candidate_search = {"mosix-split", search,
+					    sizeof(struct candidate_question),
+					    sizeof(struct candidate), INSPECTOR_READS_NETWORK};

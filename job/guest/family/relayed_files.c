@@ -119,7 +119,7 @@ static bool may_be_part(const struct request *q)
 static void measure_if_long(struct relayed_files *r, struct request *q)
 {
 	static const struct inspection kind = {"mosix-write", measure_write, sizeof(pid_t),
-					       sizeof(uint64_t)};
+					       sizeof(uint64_t), INSPECTOR_READS};
 	struct file *f = &r->files[q->stream];
 
 	q->state = REQUEST_MEASURED;

@@ -65,7 +65,7 @@ static int measure_writes(const struct job_copy *c, const void *question, void *
 }
 
 static const struct inspection writes_inspection = {"mosix-writes", measure_writes, 0,
-						    sizeof(struct write_rate)};
+						    sizeof(struct write_rate), INSPECTOR_READS};
 
 static void on_writes(void *arg, void *answer)
 {
@@ -85,7 +85,7 @@ static int measure_opens(const struct job_copy *c, const void *question, void *r
 }
 
 static const struct inspection opens_inspection = {"mosix-opens", measure_opens, 0,
-						   sizeof(uint32_t)};
+						   sizeof(uint32_t), INSPECTOR_WATCHES};
 
 static void on_opens(void *arg, void *answer)
 {
@@ -102,7 +102,8 @@ static int finish_vforks(const struct job_copy *c, const void *question, void *r
 	return stopped_vfork_finish(c->cgroup);
 }
 
-static const struct inspection vforks_inspection = {"mosix-vfork", finish_vforks, 0, 0};
+static const struct inspection vforks_inspection = {"mosix-vfork", finish_vforks, 0, 0,
+						    INSPECTOR_TRACES};
 
 static void on_vforks_finished(void *arg, void *answer)
 {

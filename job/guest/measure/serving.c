@@ -99,7 +99,7 @@ static void on_ports(void *arg, void *answer)
 static void on_look(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	static const struct inspection kind = {"mosix-ports", look_at_all_ports, sizeof(int),
-					       sizeof(struct ports)};
+					       sizeof(struct ports), INSPECTOR_READS_NETWORK};
 	struct serving *s = w->data;
 
 	if (!job_copy_is_frozen(s->copy) && !inspector_is_busy(&s->inspector))

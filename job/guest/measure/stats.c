@@ -159,7 +159,7 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 static void ask_for_sample(struct stats *s, inspector_done_fn *done)
 {
 	static const struct inspection kind = {"mosix-usage", take_sample, sizeof(bool),
-					       sizeof(struct sample)};
+					       sizeof(struct sample), INSPECTOR_MEASURES};
 	const bool suspected = clock_ms() < s->stop_suspected_until_ms;
 
 	inspector_ask(&s->inspector, &kind, &suspected, SAMPLE_SECONDS, done);

@@ -160,7 +160,8 @@ static void on_answer(void *g, void *answer)
 static void ask_inspector(enum witness_kind kind)
 {
 	static const struct inspection inspection = {"mosix-witness", ask, sizeof(struct question),
-						     sizeof(struct witness_request)};
+						     sizeof(struct witness_request),
+						     INSPECTOR_IS_ROOT};
 
 	later.question.kind = kind;
 	inspector_ask(&later.inspector, &inspection, &later.question, ANSWER_SECONDS, on_answer);
@@ -203,7 +204,8 @@ static void on_flushed(void *g, void *answer)
 
 void later_writes_flush(struct guest *g, void (*done)(struct guest *g))
 {
-	static const struct inspection inspection = {"mosix-witness", flush_files, 0, 0};
+	static const struct inspection inspection = {"mosix-witness", flush_files, 0, 0,
+						     INSPECTOR_IS_ROOT};
 
 	if (!g->copy.spec->parent || !job_copy_is_saving(&g->copy) || g->copy.parking) {
 		done(g);

@@ -266,7 +266,8 @@ void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obsta
 		      uint32_t version, inspector_done_fn *done)
 {
 	static const struct inspection kind = {"mosix-inspect", find_obstacles,
-					       sizeof(struct question), sizeof(struct obstacles)};
+					       sizeof(struct question), sizeof(struct obstacles),
+					       INSPECTOR_READS_NETWORK};
 	struct question q = {.search = search,
 			     .takes_locks = version >= 4,
 			     .takes_carried = job_copy_is_saving(i->copy) ? i->copy->spec->automatic

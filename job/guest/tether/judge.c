@@ -400,7 +400,7 @@ static bool is_own_pid(const struct job_copy *c, uint32_t pid)
 	const uint32_t first = job_spec_first_pid(c->spec);
 	uint32_t next;
 
-	if (access(proc_path(c->init, "root/proc/%u", pid).s, F_OK) == 0 ||
+	if (path_exists(proc_path(c->init, "root/proc/%u", pid).s) ||
 	    pid_cursor_peek(c->init, &next) < 0)
 		return true;
 	return next >= first ? pid >= first && pid < next : pid >= first || pid < next;
@@ -522,8 +522,11 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		if (directory_lock_needs_home(call, t.verdict->text))
 			t.verdict->kind = VERDICT_PULL;
 	} else if (call->number == SYS_getsockopt) {
+		errno = 0;
 		if (socket_request_tell_peer(c, call, &q->peer))
 			t.verdict->kind = VERDICT_DONE;
+		else if (errno == EACCES) /* only root may write to an undumpable process */
+			pull(&t, "asks who is at the other end of a socket");
 	} else if (call->number == SYS_sendmsg || call->number == SYS_sendmmsg) {
 		t.verdict->must_wait = socket_request_has_extras(call);
 		if (t.verdict->must_wait)
@@ -561,4 +564,4 @@ static int judge(const struct job_copy *c, const void *question, void *answer)
 }
 
 const struct inspection tether_judge = {"mosix-tether", judge, sizeof(struct tether_question),
-					sizeof(struct judgement)};
+					sizeof(struct judgement), INSPECTOR_READS_PIDS};

@@ -415,4 +415,4 @@ static int serve(const struct job_copy *copy, const void *question, void *answer
 }
 
 const struct inspection stat_calls = {STAT_CALLS_NAME, serve, sizeof(struct stat_call),
-				      sizeof(struct stat_outcome)};
+				      sizeof(struct stat_outcome), INSPECTOR_IS_ROOT};

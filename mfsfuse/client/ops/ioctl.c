@@ -12,6 +12,7 @@
 
 #include "common/mfs/ioctl.h"
 #include "common/scope_lock.h"
+#include "common/system/reserved_ids.h"
 #include "common/witness/request.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
@@ -20,6 +21,11 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/ops/shared_pages.h"
+
+bool ioctl_is_from_mosix(fuse_req_t req)
+{
+	return fuse_req_ctx(req)->uid == 0 || fuse_req_ctx(req)->uid == AGENT_UID;
+}
 
 static void list_locks(const struct file *f, struct mfs_locks *ret)
 {
@@ -68,8 +74,8 @@ bool answer_lock_probe(fuse_req_t req, const struct fuse_file_info *fi, struct f
 	const struct file *f = file_of(fi);
 	const struct held_lock *h;
 
-	if (!f || fuse_req_ctx(req)->uid != 0 || lock->l_len != 1 ||
-	    lock->l_start < MFS_LOCK_PROBE || lock->l_start >= MFS_LOCK_PROBE + MFS_LOCKS_MAX)
+	if (!f || !ioctl_is_from_mosix(req) || lock->l_len != 1 || lock->l_start < MFS_LOCK_PROBE ||
+	    lock->l_start >= MFS_LOCK_PROBE + MFS_LOCKS_MAX)
 		return false;
 	pthread_mutex_lock(&f->peer->lock);
 	h = f->locks;
@@ -100,6 +106,7 @@ static void ask_uses(fuse_req_t req, struct file *f, bool only_writers)
 
 	if (!c)
 		return;
+	c->h.uid = 0;
 	call_set_file(c, f);
 	c->h.a = only_writers;
 	local_call(c, done_uses);
@@ -136,6 +143,7 @@ static void gather(fuse_req_t req, struct file *f, const struct mfs_gather *g)
 	c = call_new(req, MFS_OP_GATHER, f->inode, 0);
 	if (!c)
 		return;
+	c->h.uid = 0;
 	call_set_file(c, f);
 	c->h.a = g->job;
 	c->h.b = has_neighbour;
@@ -293,6 +301,13 @@ static bool is_valid_request(unsigned int cmd, size_t in_len, size_t out_len)
 	       (!(_IOC_DIR(cmd) & _IOC_WRITE) || in_len >= _IOC_SIZE(cmd));
 }
 
+static bool is_question(unsigned int cmd, const void *in)
+{
+	if (cmd == MFS_IOC_OFFER)
+		return ((const struct mfs_offer *)in)->lock == MFS_OFFER_NOTHING;
+	return cmd != MFS_IOC_JOIN && cmd != WITNESS_IOC;
+}
+
 void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 		  struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
 		  size_t out_len)
@@ -301,7 +316,7 @@ void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 
 	if (!is_valid_request(cmd, in_len, out_len) || !f || f->dir != (cmd == WITNESS_IOC))
 		fuse_reply_err(req, ENOTTY);
-	else if (fuse_req_ctx(req)->uid != 0)
+	else if (!ioctl_is_from_mosix(req) || (fuse_req_ctx(req)->uid && !is_question(cmd, in)))
 		fuse_reply_err(req, EPERM);
 	else if (cmd == WITNESS_IOC)
 		ask_witness(req, f, in);

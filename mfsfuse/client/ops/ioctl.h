@@ -5,6 +5,8 @@
 
 #include "mfsfuse/client/base/mounts.h"
 
+/* True if the caller is root, or an inspector. */
+bool ioctl_is_from_mosix(fuse_req_t req);
 void client_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 		  struct fuse_file_info *fi, unsigned int flags, const void *in, size_t in_len,
 		  size_t out_len);

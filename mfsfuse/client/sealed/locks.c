@@ -102,7 +102,7 @@ void sealed_ioctl(fuse_req_t req, fuse_ino_t ino, unsigned int cmd, void *arg,
 	struct lock_request q = {
 		.fi = *fi, .kind = IOCTL, .cmd = cmd, .in_len = in_len, .out_len = out_len};
 
-	if (fuse_req_ctx(req)->uid != 0 || flags & FUSE_IOCTL_DIR || in_len > sizeof(q.in) ||
+	if (!ioctl_is_from_mosix(req) || flags & FUSE_IOCTL_DIR || in_len > sizeof(q.in) ||
 	    _IOC_TYPE(cmd) != _IOC_TYPE(MFS_IOC_JOIN)) {
 		fuse_reply_err(req, ENOTTY);
 		return;
