@@ -28,7 +28,7 @@ dep_ckpt_gen = declare_dependency(
 )
 
 lib_ckpt = static_library('ckpt',
-  'process/amx_permission.c',
+  'process/own_settings.c',
   'process/cpu_features.c',
   'process/elf_symbol.c',
   'process/file_reader.c',

@@ -38,6 +38,7 @@
 #include "ckpt/process/file_user.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/job_mount.h"
+#include "ckpt/process/own_settings.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/protocol.h"
 #include "common/err.h"
@@ -47,7 +48,7 @@ struct Mosix__Scheduling;
 struct own_terminals;
 struct sock_fprog;
 
-#define ENGINE_STREAM_VERSION 9         /* of the image connection: see ckpt/transfer/transfer.h */
+#define ENGINE_STREAM_VERSION 10        /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
 #define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 
@@ -99,7 +100,7 @@ struct engine_dump {
 	const void *state; /* the guest's blob, sent along with the images */
 	size_t state_len;
 	const struct call_waits *waits; /* measured before the freeze */
-	struct amx_holders amx;         /* engine_dump(): borrowed */
+	struct own_settings settings;   /* engine_dump(): borrowed */
 	struct file_user user;          /* engine_dump(): criu uses paths with these rights */
 	const struct own_terminals *terminals; /* engine_dump(): or NULL */
 	const struct carried_file *carried;    /* engine_dump() */

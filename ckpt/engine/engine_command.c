@@ -160,8 +160,11 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.gid = d->user.gid;
 	m.groups = (uint32_t *)(uintptr_t)d->user.groups;
 	m.n_groups = d->user.group_count;
-	m.amx_holders = d->amx.pids;
-	m.n_amx_holders = d->amx.count;
+	m.amx_holders = d->settings.amx_holders;
+	m.n_amx_holders = d->settings.amx_count;
+	m.has_own_settings = d->settings.count > 0;
+	m.own_settings =
+		as_binary_data(d->settings.list, d->settings.count * sizeof(*d->settings.list));
 	m.has_renumber_files = m.renumber_files = d->renumber_files;
 	m.has_keeps_numbers = m.keeps_numbers = d->keeps_numbers;
 	m.stat_view = &view;

@@ -40,7 +40,8 @@
  *
  * Version 7 has no new frames; its receiver restores Extra.amx_holders.
  * Version 8 has none either; its node shows home's file numbers, and restores Extra.terminals.
- * Nor has version 9 (ENGINE_STREAM_VERSION); its guest knows carried descriptors.
+ * Nor has version 9; its guest knows carried descriptors.
+ * Nor has version 10 (ENGINE_STREAM_VERSION); its receiver restores Extra.own_settings.
  *
  * Version 6 adds:
  *

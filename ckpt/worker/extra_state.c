@@ -3,6 +3,7 @@
 #include "ckpt/worker/extra_state.h"
 
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "ckpt/criu/image_fix.h"
@@ -10,11 +11,12 @@
 #include "ckpt/files/symlinks.h"
 #include "ckpt/locks/remote_locks.h"
 #include "ckpt/memory/wiped_areas.h"
-#include "ckpt/process/amx_permission.h"
 #include "ckpt/process/cpu_features.h"
 #include "ckpt/process/interrupted_calls.h"
+#include "ckpt/process/own_settings.h"
 #include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/snapshot.h"
+#include "ckpt/process/tasks.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/amx.h"
 #include "ckpt/state/call_dispatch.h"
@@ -29,6 +31,7 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/net/message.h"
+#include "common/system/proc.h"
 
 struct saving {
 	struct source *s;
@@ -138,9 +141,41 @@ static int permit_amx(struct destination *d)
 		r = process_inner_pid(p, &inner);
 		for (size_t i = 0; r == 0 && i < d->extra->n_amx_holders; i++)
 			if (d->extra->amx_holders[i] == inner)
-				r = amx_permission_request(process_pid(p));
+				r = own_settings_request_amx(process_pid(p));
 	}
 	return r < 0 ? r : snapshot_error(job);
+}
+
+static int save_own_settings(const struct saving *v)
+{
+	v->extra->has_own_settings = v->s->cmd->has_own_settings;
+	v->extra->own_settings = v->s->cmd->own_settings;
+	v->s->cmd->own_settings = (ProtobufCBinaryData){0};
+	return 0;
+}
+
+static int restore_settings_of(void *arg, pid_t pid, pid_t tid)
+{
+	struct destination *d = arg;
+	const ProtobufCBinaryData *all = &d->extra->own_settings;
+	struct own_setting s;
+	pid_t inner;
+	int r = proc_ns_pid(tid, &inner);
+
+	for (size_t at = 0; r == 0 && at + sizeof(s) <= all->len; at += sizeof(s)) {
+		memcpy(&s, all->data + at, sizeof(s));
+		r = s.tid == inner ? own_setting_restore(&s, pid, tid) : 0;
+		if (r < 0)
+			return err_sys(&d->err, r, "this node cannot give the job its %s",
+				       own_setting_name(&s));
+	}
+	return r < 0 ? err_sys(&d->err, r, "cannot find the job's threads") : 0;
+}
+
+static int restore_own_settings(struct destination *d)
+{
+	return d->extra->own_settings.len ? tasks_each_thread(d->w->cgroup, restore_settings_of, d)
+					  : 0;
 }
 
 static int check_call_dispatch(struct source *s)
@@ -371,6 +406,7 @@ static const struct row {
 	 .restore = permit_amx,
 	 .stage = EXTRA_INJECTED,
 	 .failure = "this node does not permit the job to use AMX"},
+	{.save = save_own_settings, .restore = restore_own_settings, .stage = EXTRA_INJECTED},
 	{.check = check_call_dispatch},
 	/* This ends its stage, because the job could use the areas to divert injected calls. */
 	{.restore = register_rseq_areas,

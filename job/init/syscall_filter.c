@@ -4,6 +4,7 @@
  * cannot move to another node fail as if the kernel lacked them, so programs fall back to calls
  * that can.
  */
+#include <asm/prctl.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <stddef.h>
@@ -30,7 +31,11 @@
 #define HIDE_COMMON                                                                      \
 	HIDE(425), HIDE(426), HIDE(427),         /* io_uring_setup, _enter, _register */ \
 		HIDE(444), HIDE(445), HIDE(446), /* landlock_* */                        \
-		HIDE(447)                        /* memfd_secret */
+		HIDE(447), HIDE(462)             /* memfd_secret, mseal */
+/* Five instructions that make the call @nr fail with @error if its first argument is @option. */
+#define REFUSE_OPTION(nr, option, error)                               \
+	SKIP_UNLESS((nr), 4), LOAD(args[0]), SKIP_UNLESS((option), 1), \
+		RETURN(SECCOMP_RET_ERRNO | (error)), RETURN(SECCOMP_RET_ALLOW)
 
 /* 32-bit programs on x86-64 use different system-call numbers. */
 static const struct sock_filter hide_i386[] = {
@@ -43,6 +48,9 @@ static const struct sock_filter hide_i386[] = {
 	HIDE(338), /* fanotify_init */
 	HIDE(357), /* bpf */
 	HIDE(374), /* userfaultfd */
+	HIDE(381), /* pkey_alloc */
+	REFUSE_OPTION(172, PR_SCHED_CORE, EINVAL),
+	REFUSE_OPTION(384, ARCH_SET_CPUID, ENODEV),
 	RETURN(SECCOMP_RET_ALLOW),
 };
 
@@ -56,6 +64,9 @@ static const struct sock_filter hide_native[] = {
 	HIDE(SYS_fanotify_init),
 	HIDE(SYS_bpf),
 	HIDE(SYS_userfaultfd),
+	HIDE(SYS_pkey_alloc),
+	REFUSE_OPTION(SYS_prctl, PR_SCHED_CORE, EINVAL),
+	REFUSE_OPTION(SYS_arch_prctl, ARCH_SET_CPUID, ENODEV),
 	/* Pretend that Multipath TCP is disabled: programs (all Go programs) then use TCP. */
 	SKIP_UNLESS(SYS_socket, 3),
 	LOAD(args[2]),

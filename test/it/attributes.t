@@ -68,3 +68,46 @@ personality() {
 	wait_for 10 job_ended old
 }
 try "a job under setarch cannot move, and explain says why" personality
+
+# The program may not read the time stamp counter, so it uses no clock.
+restrictions() {
+	needs_fail_points
+	job_dir strict
+	lab push n1 - "$job_base/work/strict/job.c" <<-'C'
+		#include <stdio.h>
+		#include <sys/mman.h>
+		#include <sys/prctl.h>
+		#include <unistd.h>
+		int main(void)
+		{
+			int tsc = 0;
+			if (prctl(65, 1, 0, 0, 0) || prctl(PR_SET_TSC, PR_TSC_SIGSEGV))
+				return 77;
+			for (puts("all"), fflush(stdout); access("go", F_OK);)
+				usleep(20000);
+			prctl(PR_GET_TSC, &tsc);
+			return tsc != PR_TSC_SIGSEGV || mmap(0, 1, PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED;
+		}
+	C
+	lab sh -u "$job_user" n1 gcc -o work/strict/job work/strict/job.c
+	job_start strict -n n1 -- ./job
+	wait_for 20 shown strict
+	test_number destination/stream-version 9 n2
+	assert_match "$(fails lab sh n1 mosixctl migrate "$(job_id strict)" n2 2>&1)" 'would lose PR_SET_MDWE; upgrade'
+	lab sh n2 rm /run/mosix-fail/destination.stream-version
+	job_move strict n2
+	lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id strict)" work/strict/saved
+	job_move strict n1
+	lab sh -u "$job_user" n1 touch work/strict/go
+	job_wait strict 20
+	lab sh -u "$job_user" n1 sh -c 'cd work/strict; mosix-run --restore saved'
+}
+try "a job's own restrictions hold after moves and a restore, and keep it from an older node" restrictions
+
+not_offered() {
+	assert_eq "$(lab sh -u "$job_user" n1 mosix-run python3 -c 'import ctypes, errno
+c = ctypes.CDLL(None, use_errno=True)
+for call in (462, 0, 0, 0), (330, 0, 0), (157, 62, 1, 0, 0, 0), (158, 0x1012, 0):
+    print(c.syscall(*call), errno.errorcode[ctypes.get_errno()])' | xargs)" "-1 ENOSYS -1 ENOSYS -1 EINVAL -1 ENODEV"
+}
+try "a job gets no restriction that a move would lift: mseal, protection keys, core scheduling, CPUID faults" not_offered

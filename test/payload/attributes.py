@@ -4,15 +4,18 @@
 appears. With the argument "own" it first changes attributes that need no privileges."""
 import ctypes
 import os
+import queue
 import re
 import resource
 import sys
+import threading
 import time
 
 libc = ctypes.CDLL(None, use_errno=True)
+questions, answers = queue.Queue(), queue.Queue()
 ASKED = {  # prctl() options that return a value
     "dumpable": 3, "keepcaps": 7, "timing": 13, "securebits": 27, "timerslack": 30, "no_new_privs": 39,
-    "thp_disable": 42,
+    "thp_disable": 42, "mce_kill": 34, "mdwe": 66, "memory_merge": 68,
 }
 STORED = {"pdeathsig": 2, "tsc": 25, "child_subreaper": 37}  # prctl() options that store it through a pointer
 SAME = "Uid Gid Groups SigBlk SigIgn SigCgt CapInh CapPrm CapEff CapBnd CapAmb NoNewPrivs Seccomp Umask".split()
@@ -24,6 +27,20 @@ def read(name):
             return f.read().strip()
     except OSError as e:
         return e.strerror
+
+
+def serve_thread():
+    """Restricts only itself, and then reports that whenever it is asked."""
+    if sys.argv[1:] == ["own"]:
+        libc.prctl(53, 1, 8, 0, 0)  # PR_SPEC_INDIRECT_BRANCH, for good
+        libc.prctl(33, 1, 0, 0, 0)  # PR_MCE_KILL_LATE
+    while questions.get():
+        answers.put((libc.prctl(52, 1, 0, 0, 0), libc.prctl(34, 0, 0, 0, 0)))
+
+
+def ask_thread():
+    questions.put(True)
+    return answers.get()
 
 
 def attributes():
@@ -44,6 +61,8 @@ def attributes():
     yield "scheduler", (os.sched_getscheduler(0), os.sched_getparam(0).sched_priority, os.nice(0))
     yield "ioprio", libc.syscall(252, 1, 0)
     yield "session keyring", libc.syscall(250, 0, -3, 0)
+    yield "speculation", [libc.prctl(52, which, 0, 0, 0) for which in (0, 1)]
+    yield "a thread's own", ask_thread()
     yield "membarrier", libc.syscall(324, 0, 0, 0)
 
 
@@ -63,6 +82,10 @@ def change():
     libc.prctl(41, 1, 0, 0, 0)  # PR_SET_THP_DISABLE
     libc.prctl(36, 1, 0, 0, 0)  # PR_SET_CHILD_SUBREAPER
     libc.prctl(1, 10, 0, 0, 0)  # PR_SET_PDEATHSIG
+    libc.prctl(65, 1, 0, 0, 0)  # PR_SET_MDWE
+    libc.prctl(67, 1, 0, 0, 0)  # PR_SET_MEMORY_MERGE
+    libc.prctl(33, 1, 1, 0, 0)  # PR_MCE_KILL_EARLY
+    libc.prctl(53, 0, 4, 0, 0)  # PR_SPEC_STORE_BYPASS
     write("oom_score_adj", "300")
     write("coredump_filter", "0x7")
     os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
@@ -71,6 +94,7 @@ def change():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
+threading.Thread(target=serve_thread, daemon=True).start()
 if sys.argv[1:] == ["own"]:
     change()
 show()

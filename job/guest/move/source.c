@@ -604,28 +604,33 @@ static void note_signals(struct guest *g, const struct park_signals *signals)
 		m->interrupt_key = modes.c_cc[VINTR];
 }
 
-static int find_amx_holders(const struct job_copy *c, struct amx_holders *h, struct err *e)
+static int find_own_settings(const struct job_copy *c, struct own_settings *s, struct err *e)
 {
-	const int r = amx_holders_find(h, c->cgroup, FREEZE_MS);
+	const int r = own_settings_find(s, c->cgroup, c->init, FREEZE_MS);
+	const uint32_t version = job_copy_is_saving(c) ? UINT32_MAX : source.to.stream_version;
 
 	if (r < 0)
-		return err_sys(e, r, "cannot tell whether the job has the permission to use AMX");
-	if (h->count && !job_copy_is_saving(c) && source.to.stream_version < 7)
+		return err_sys(e, r, "cannot read the settings of the job's threads");
+	if (s->amx_count && version < 7)
 		return err_set(e, -ENOTSUP,
 			       "the job would lose its permission to use AMX; upgrade MOSIX on the "
 			       "destination");
+	if (s->count && version < 10)
+		return err_set(e, -ENOTSUP,
+			       "the job would lose %s; upgrade MOSIX on the destination",
+			       own_setting_name(s->list));
 	return 0;
 }
 
 /* Refusals belong here: once the dump has begun, the destination no longer learns their reason. */
 static void pack_for_dump(struct guest *g)
 {
-	_cleanup_(amx_holders_done) struct amx_holders amx = {0};
+	_cleanup_(own_settings_done) struct own_settings settings = {0};
 	_cleanup_free_ uint8_t *state = NULL;
 	struct engine_dump d = describe_dump(&g->copy);
 	struct err e = {0};
 
-	if (find_amx_holders(&g->copy, &amx, &e) < 0 ||
+	if (find_own_settings(&g->copy, &settings, &e) < 0 ||
 	    pack_state(g, &state, &d.state_len, &e) < 0) {
 		GUEST_STEP(g, FAILED, .text = e.text);
 		return;
@@ -635,7 +640,7 @@ static void pack_for_dump(struct guest *g)
 		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 		return;
 	}
-	d.amx = amx;
+	d.settings = settings;
 	d.state = state;
 	GUEST_STEP(g, PACKED, .detail = &d);
 }
