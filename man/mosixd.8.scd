@@ -129,6 +129,13 @@ releases, _mosix-jobs.service_ comes back from a stop only when the node has no 
 make a start or an arriving move fail. If *[users]* sets a limit, such a node also refuses to run
 users' jobs in _mosixd.service_, because systemd could then not restart *mosixd*.
 
+# ACCOUNTS
+
+The helpers that read the network run as _\_mosix_. The packages create that account; after an
+installation from source, run *systemd-sysusers*. MOSIX also reserves the user IDs from 4026531840
+upwards, and a node refuses a user's jobs if an account has the ID that would own them. _SECURITY.md_
+lists the rights of each process.
+
 # REQUIREMENTS
 
 *mosixd* must run as root with control groups v2 mounted at _/sys/fs/cgroup_; *mosix*(7) has the

@@ -97,6 +97,11 @@ void briefing_set_carried(struct briefing *b, const struct carried_file *files, 
 		b->file->carried[b->file->carried_count++] = files[i];
 }
 
+void briefing_limit_processes(struct briefing *b, uint64_t max_processes)
+{
+	b->file->max_processes = max_processes;
+}
+
 void briefing_set_placeholder(struct briefing *b, uint32_t pid)
 {
 	b->file->placeholder = pid;

@@ -34,6 +34,7 @@ int briefing_set_job(struct briefing *b, enum briefing_task task, const struct f
 void briefing_set_carried(struct briefing *b, const struct carried_file *files, size_t count);
 /* Names the job's process that is root's, like process 1 (job/init/start.c). */
 void briefing_set_placeholder(struct briefing *b, uint32_t pid);
+void briefing_limit_processes(struct briefing *b, uint64_t max_processes);
 /* Lets criu open a file that the job holds, even if its user cannot. */
 void briefing_add_held(struct briefing *b, const struct held_file *file);
 

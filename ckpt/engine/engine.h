@@ -34,7 +34,6 @@
 #include <sys/types.h>
 
 #include "ckpt/files/stat_shim.h"
-#include "ckpt/process/amx_permission.h"
 #include "ckpt/process/file_user.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/job_mount.h"
@@ -131,10 +130,11 @@ struct engine_restore {
 	uint64_t *home_sockets; /* this and the next two as in mosix.CheckpointRequest */
 	size_t home_socket_count;
 	bool original_runs;
-	struct file_user user; /* criu uses paths with these rights */
-	bool checkpoint;       /* the images come from a checkpoint */
-	bool was_parked;       /* with @checkpoint: the job still has the same standard output */
-	bool own_network;      /* see struct engine_dump */
+	struct file_user user;  /* criu uses paths with these rights */
+	uint64_t max_processes; /* as in struct namespace_owner */
+	bool checkpoint;        /* the images come from a checkpoint */
+	bool was_parked;        /* with @checkpoint: the job still has the same standard output */
+	bool own_network;       /* see struct engine_dump */
 	bool at_home;
 	const struct Mosix__Scheduling *scheduling; /* as in the job's spec; may be NULL */
 	struct engine_home home;                    /* if zeroed, the job gets no later mounts */

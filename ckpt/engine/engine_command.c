@@ -229,6 +229,8 @@ static int view_to_message(const struct engine_restore *r, struct restore_messag
 	m->gid = r->user.gid;
 	m->groups = (uint32_t *)(uintptr_t)r->user.groups;
 	m->n_groups = r->user.group_count;
+	m->has_max_processes = true;
+	m->max_processes = r->max_processes;
 	return 0;
 }
 

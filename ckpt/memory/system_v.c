@@ -65,19 +65,22 @@ int system_v_key(pid_t init, int id, uint32_t *ret)
 	return r;
 }
 
-static int open_new_namespace(void *unused)
+static int open_new_namespace(void *owner)
 {
-	int ns;
+	struct former_self root;
+	int ns = namespace_owner_enter(owner, &root);
 
+	if (ns < 0)
+		return ns;
 	if (unshare(CLONE_NEWUSER | CLONE_NEWIPC) < 0)
 		return -errno;
 	ns = open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC);
 	return ns < 0 ? -errno : ns;
 }
 
-int system_v_new_namespace(void)
+int system_v_new_namespace(struct namespace_owner owner)
 {
-	return child_open(open_new_namespace, NULL);
+	return child_open(open_new_namespace, &owner);
 }
 
 /* Only a mapping leads to the file of a segment. */

@@ -71,6 +71,7 @@ struct briefing_file {
 	/* The file of an older worker ends here, within a page, so this reads as 0. */
 	uint32_t carried_count;
 	struct carried_file carried[CARRIED_MAX];
+	uint64_t max_processes; /* as in struct namespace_owner */
 };
 
 static inline int held_compare(const void *first, const void *second)

@@ -26,18 +26,20 @@ struct slot {
 struct shared_store {
 	const char *cgroup, *shm;
 	struct page_allocator *allocator; /* NULL until a page needs it */
-	int ipc_ns;                       /* negative until a segment needs it */
+	struct namespace_owner owner;
+	int ipc_ns; /* negative until a segment needs it */
 	uint64_t used_bytes;
 	struct slot *slots[SHARED_FILES_MAX];
 };
 
-int shared_store_new(struct shared_store **ret, const char *cgroup, const char *shm)
+int shared_store_new(struct shared_store **ret, const char *cgroup, const char *shm,
+		     struct namespace_owner owner)
 {
 	struct shared_store *s = malloc(sizeof(*s));
 
 	if (!s)
 		return -ENOMEM;
-	*s = (struct shared_store){.cgroup = cgroup, .shm = shm, .ipc_ns = -1};
+	*s = (struct shared_store){.cgroup = cgroup, .shm = shm, .owner = owner, .ipc_ns = -1};
 	*ret = s;
 	return 0;
 }
@@ -82,7 +84,7 @@ int shared_store_namespace(const struct shared_store *s)
 static int create_segment(struct shared_store *s, const struct shared_file *f)
 {
 	if (s->ipc_ns < 0)
-		s->ipc_ns = system_v_new_namespace();
+		s->ipc_ns = system_v_new_namespace(s->owner);
 	if (s->ipc_ns < 0)
 		return s->ipc_ns;
 	return system_v_create(s->ipc_ns, (int)f->inode, f->key, f->segment_bytes);

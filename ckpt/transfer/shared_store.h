@@ -11,11 +11,13 @@
 #define MOSIX_CKPT_TRANSFER_SHARED_STORE_H
 
 #include "ckpt/memory/shared_file.h"
+#include "ckpt/process/namespace_owner.h"
 
 struct shared_store;
 
 /* Borrows the job's @cgroup, which pays for the pages, and the path of its /dev/shm, or NULL. */
-int shared_store_new(struct shared_store **ret, const char *cgroup, const char *shm);
+int shared_store_new(struct shared_store **ret, const char *cgroup, const char *shm,
+		     struct namespace_owner owner);
 struct shared_store *shared_store_free(struct shared_store *s);
 
 /* Takes the body of an XFER_SHARED frame: creates, renames or discards the file in @slot. */

@@ -385,7 +385,8 @@ static int create_stores(struct destination *d, uint64_t memory)
 {
 	const Worker__Restore *v = d->view;
 	const char *shm = v ? worker_mount_source(v->mounts, v->n_mounts, ENGINE_SHM_KEY) : NULL;
-	int r = shared_store_new(&d->shared, d->w->cgroup, shm);
+	const struct namespace_owner owner = {v ? v->uid : 0, v ? v->max_processes : 0};
+	int r = shared_store_new(&d->shared, d->w->cgroup, shm, owner);
 
 	if (r == 0)
 		r = page_store_new(&d->pages, d->images_fd, memory);

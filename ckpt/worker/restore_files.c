@@ -66,6 +66,7 @@ static int brief_criu(struct destination *d)
 
 	if (r < 0)
 		return err_sys(&d->err, r, "Cannot read the list of the job's files");
+	briefing_limit_processes(d->w->briefing, d->cmd->max_processes);
 	briefing_set_placeholder(d->w->briefing, d->cmd->placeholder);
 	return briefing_set_job(d->w->briefing, task, &d->user, d->images_fd, d->cmd->mounts,
 				d->cmd->n_mounts, &d->err);

@@ -22,6 +22,7 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/number.h"
+#include "common/system/reserved_ids.h"
 #include "common/version.h"
 #include "proto/mosix.pb-c.h"
 
@@ -143,6 +144,14 @@ static bool judge(uint32_t uid, bool is_strict, char *list, Mosix__Admission *a)
 		return false;
 	if (!is_allowed(list, uid, name, a)) {
 		a->refusal = (char *)"[users] allow in its mosixd.conf does not name that user";
+		return true;
+	}
+	/* That user could enter the job's namespace, and become root there. */
+	/* cppcheck-suppress getpwuidCalled ; the program has one thread */
+	if (uid >= OWNER_UID_FIRST ? uid < OWNER_UID_FIRST + OWNER_UID_COUNT
+				   : uid && getpwuid(owner_uid_of(uid))) {
+		a->refusal =
+			(char *)"an account there has a user ID that MOSIX reserves; see mosixd(8)";
 		return true;
 	}
 	if (name && has_expired(name)) {

@@ -24,6 +24,7 @@
 #include <sys/types.h>
 
 #include "ckpt/engine/engine.h"
+#include "ckpt/process/namespace_owner.h"
 #include "ckpt/process/own_shm.h"
 #include "common/err.h"
 #include "job/container/mount_origins.h"
@@ -46,6 +47,7 @@ struct container {
 
 /* The parameters for starting the job's first process. All pointers are borrowed. */
 struct container_start {
+	struct namespace_owner owner;
 	const char *cgroup; /* cgroup v2 path; must exist */
 	const char *hostname;
 	/*

@@ -89,19 +89,20 @@ static void child_run(struct child *k)
 static int apply_privileged_setup(pid_t pid, const struct container_start *s, struct err *e)
 {
 	const struct init_spec *spec = s->spec;
+	struct rlimit limits[RLIM_NLIMITS];
 	int r = file_write_at(AT_FDCWD, proc_path(pid, "oom_score_adj").s, "0");
 
 	if (r >= 0 && setpriority(PRIO_PROCESS, (id_t)pid, s->nice) < 0 && errno != EACCES)
 		r = -errno;
+	if (r >= 0)
+		r = proc_limits(pid, limits);
 	for (size_t i = 0; r >= 0 && i < spec->limit_count; i++) {
 		__rlimit_resource_t resource = (__rlimit_resource_t)spec->limits[i].resource;
 		struct rlimit l;
 
-		if (prlimit(pid, resource, NULL, &l) < 0)
-			r = -errno;
-		if (r < 0 || l.rlim_max >= spec->limits[i].hard)
+		if (resource >= RLIM_NLIMITS || limits[resource].rlim_max >= spec->limits[i].hard)
 			continue;
-		l.rlim_max = spec->limits[i].hard;
+		l = (struct rlimit){limits[resource].rlim_cur, spec->limits[i].hard};
 		/* A confined node may not raise the limit; the job then gets the node's. */
 		if (prlimit(pid, resource, &l, NULL) < 0 && errno != EPERM)
 			r = -errno;
@@ -150,7 +151,7 @@ static void child_join(struct child *k)
 /* Signals stay blocked until the child has set up its own handling. */
 static pid_t spawn_child(struct child *k)
 {
-	const uint64_t namespaces = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS |
+	const uint64_t namespaces = CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWUTS |
 				    (k->s->shares_ipc ? 0 : CLONE_NEWIPC) |
 				    (k->s->set_up_network ? CLONE_NEWNET : 0);
 	_cleanup_fd_ int pidfd = -1;
@@ -159,7 +160,8 @@ static pid_t spawn_child(struct child *k)
 
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &old);
-	pid = cgroup_fork(k->s->cgroup, k->s->joins ? 0 : namespaces, &pidfd);
+	pid = k->s->joins ? cgroup_fork(k->s->cgroup, 0, &pidfd)
+			  : namespaces_fork(&k->s->owner, k->s->cgroup, namespaces);
 	if (!pid) {
 		close(k->go_write);
 		if (k->s->joins)
@@ -270,7 +272,7 @@ int container_start(const struct container *c, const struct container_start *s, 
 	fds[INIT_SPEC_FD] = spec_fd;
 	fds[INIT_ERROR_FD] = error_write;
 
-	if (s->ready)
+	if (s->ready && ready_init_has_owner(s->ready, &s->owner))
 		pid = start_ready(s, fds);
 	if (pid < 0)
 		pid = start_fresh(c, s, fds, e);

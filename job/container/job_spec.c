@@ -134,6 +134,12 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.has_home_ipc = s.home_ipc = spec->home_ipc;
 	s.has_home_shm = s.home_shm = spec->home_shm;
 	s.hostname = spec->hostname;
+	for (size_t i = 0; i < spec->n_rlimits; i++) {
+		if (spec->rlimits[i]->resource == RLIMIT_NPROC) {
+			s.rlimits = &spec->rlimits[i];
+			s.n_rlimits = 1;
+		}
+	}
 	return s;
 }
 
@@ -237,6 +243,16 @@ void job_spec_to_stdio(const Mosix__JobSpec *spec, struct job_stdio_spec *ret)
 		memcpy(&ret->termios, spec->termios.data, sizeof(ret->termios));
 		ret->spec.termios = &ret->termios;
 	}
+}
+
+struct namespace_owner job_spec_owner(const Mosix__JobSpec *spec)
+{
+	struct namespace_owner owner = {.user = spec->uid};
+
+	for (size_t i = 0; i < spec->n_rlimits; i++)
+		if (spec->rlimits[i]->resource == RLIMIT_NPROC)
+			owner.max_processes = spec->rlimits[i]->hard;
+	return owner;
 }
 
 struct file_user job_spec_user(const Mosix__JobSpec *spec)

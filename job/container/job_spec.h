@@ -8,6 +8,7 @@
 #define MOSIX_JOB_CONTAINER_JOB_SPEC_H
 
 #include "ckpt/process/file_user.h"
+#include "ckpt/process/namespace_owner.h"
 #include "common/err.h"
 #include "job/container/stdio_ends.h"
 #include "job/init/init.h"
@@ -36,6 +37,8 @@ bool job_spec_has_placeholder(const Mosix__JobSpec *spec);
 
 /* Returns the identity with which the job accesses files. The groups are borrowed from @spec. */
 struct file_user job_spec_user(const Mosix__JobSpec *spec);
+
+struct namespace_owner job_spec_owner(const Mosix__JobSpec *spec);
 
 struct job_stdio_spec {
 	struct stdio_spec spec; /* points into this structure: do not copy it */

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/sysinfo.h>
@@ -24,12 +25,28 @@
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/system/cgroup.h"
 #include "common/system/child_open.h"
 #include "common/system/proc.h"
 #include "job/init/entry.h"
 
 /* From this many threads on, an empty namespace costs less than pivot_root(). */
 #define MANY_THREADS TEST_NUMBER("container/many-threads", 2000)
+
+static struct former_self root;
+
+pid_t namespaces_fork(const struct namespace_owner *owner, const char *cgroup, uint64_t flags)
+{
+	_cleanup_fd_ int pidfd = -1;
+	pid_t pid = namespace_owner_enter(owner, &root);
+
+	if (pid < 0)
+		return pid;
+	pid = cgroup_fork(cgroup, CLONE_NEWUSER | flags, &pidfd);
+	if (pid)
+		namespace_owner_leave(&root);
+	return pid;
+}
 
 int namespaces_map_users(pid_t pid, struct err *e)
 {
@@ -132,6 +149,10 @@ int namespaces_enter(const struct container *c, const struct container_start *s,
 
 	if (unix_receive_fd(sk, &(char){0}, 1, &empty, 0) != 1)
 		return EPIPE;
+	/* This child has its own parent, and perhaps a signal for that one's death. */
+	root.parent = getppid();
+	(void)prctl(PR_GET_PDEATHSIG, &root.death_signal);
+	namespace_owner_leave(&root);
 	r = assemble(c, ret_step);
 	if (r)
 		return r;

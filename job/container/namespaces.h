@@ -6,8 +6,15 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/namespace_owner.h"
 #include "common/err.h"
 #include "job/container/container.h"
+
+/*
+ * Works like cgroup_fork(), with a new user namespace for @owner besides those in @flags. The child
+ * must call namespaces_enter() next.
+ */
+pid_t namespaces_fork(const struct namespace_owner *owner, const char *cgroup, uint64_t flags);
 
 /* The steps at which entering a container can fail. Mount N is reported as STEP_MOUNT + N. */
 enum container_step {

@@ -36,6 +36,7 @@ struct ready_init {
 	int fds[FD_COUNT]; /* held to the end, or the job's start would wait for their unmounts */
 	int sk;
 	pid_t pid;
+	struct namespace_owner owner;
 	struct place program, points[];
 };
 
@@ -54,8 +55,7 @@ static bool build_in_child(const struct container *c, int sk)
 	const struct init_spec not_root = {.uid = 1};
 	uint32_t step;
 
-	return prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
-	       namespaces_enter(c, &(struct container_start){.spec = &not_root}, sk, &step) == 0 &&
+	return namespaces_enter(c, &(struct container_start){.spec = &not_root}, sk, &step) == 0 &&
 	       send_file(sk, "/proc/self/ns/user", O_RDONLY) &&
 	       send_file(sk, "/proc/self/ns/mnt", O_RDONLY) && unshare(CLONE_NEWNS) == 0 &&
 	       send_file(sk, "/proc/self/ns/mnt", O_RDONLY) && send_file(sk, "/", O_PATH) &&
@@ -77,16 +77,16 @@ static bool receive_files(struct ready_init *n, const struct container *c, pid_t
 
 static bool make_namespaces(struct ready_init *n, const struct container *c)
 {
-	_cleanup_fd_ int pidfd = -1;
 	bool has_files;
 	pid_t child;
 	int sk[2];
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
 		return false;
-	child = cgroup_fork(NULL, CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID, &pidfd);
+	child = namespaces_fork(&n->owner, NULL, CLONE_NEWNS | CLONE_NEWPID);
 	if (child == 0) {
 		close(sk[0]);
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 		_exit(build_in_child(c, sk[1]) ? EXIT_SUCCESS : EXIT_FAILURE);
 	}
 	close(sk[1]);
@@ -133,6 +133,11 @@ bool ready_init_is_intact(const struct ready_init *n, const struct container *c)
 		if (!is_at(n, c->mounts[i].mountpoint, n->points[i]))
 			return false;
 	return is_at(n, INIT_PATH, n->program) && !fd_poll(n->sk, POLLIN, 0);
+}
+
+bool ready_init_has_owner(const struct ready_init *n, const struct namespace_owner *owner)
+{
+	return n->owner.user == owner->user && n->owner.max_processes == owner->max_processes;
 }
 
 /* ------------------------------------------------------------------ mosix-init */
@@ -191,13 +196,14 @@ static bool spawn_waiting(struct ready_init *n, const char *hostname, bool share
 	return await_greeting(n->sk) > 0;
 }
 
-struct ready_init *ready_init_new(const struct container *c, const char *hostname, bool shares_ipc)
+struct ready_init *ready_init_new(const struct container *c, struct namespace_owner owner,
+				  const char *hostname, bool shares_ipc)
 {
 	struct ready_init *n = malloc(sizeof(*n) + c->mount_count * sizeof(*n->points));
 
 	if (!n)
 		return NULL;
-	*n = (struct ready_init){.fds = {-1, -1, -1, -1}, .sk = -1};
+	*n = (struct ready_init){.fds = {-1, -1, -1, -1}, .sk = -1, .owner = owner};
 	if (make_namespaces(n, c) && note_places(n, c) && spawn_waiting(n, hostname, shares_ipc))
 		return n;
 	return ready_init_free(n);

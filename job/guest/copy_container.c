@@ -77,8 +77,9 @@ void copy_container_prepare(const Mosix__GuestPrepare *m)
 		return;
 	/* mosix-init comes from home, and while it waits it can reach this node's processes. */
 	if (!m->assign->n_restricted_trees)
-		ready.init = ready_init_new(&ready.container, job_spec_hostname(m->spec),
-					    job_spec_shares_ipc(m->spec));
+		ready.init =
+			ready_init_new(&ready.container, job_spec_owner(m->spec),
+				       job_spec_hostname(m->spec), job_spec_shares_ipc(m->spec));
 }
 
 int copy_container_build(struct container *ret, const struct job_copy *c,

@@ -305,6 +305,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	struct job_stdio_spec stdio;
 	int child[LINK_STREAM_END], r;
 	struct container_start s = {
+		.owner = job_spec_owner(g->copy.spec),
 		.cgroup = g->copy.cgroup,
 		.hostname = job_spec_hostname(g->copy.spec),
 		.fds = child,

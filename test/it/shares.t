@@ -1,6 +1,6 @@
 #!/bin/bash
 # alice uses up one shared resource after the other. Meanwhile a job of bob starts on n2, works on files, moves and ends.
-# wide: one user's blocked opens, lock waiters, open files and large starts leave another user's job unharmed
+# wide: one user's blocked opens, locks, open files, signals, watches, processes and large starts leave another user's job unharmed
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -30,7 +30,7 @@ afresh() {
 
 # His job also waits for a lock, which a process at home gives up only then.
 bob_works() {
-	local job
+	local job began
 	program bob job.sh <<-'SH'
 		set -e
 		for i in $(seq 20); do mkdir d$i; echo $i >d$i/f; done
@@ -40,12 +40,15 @@ bob_works() {
 	SH
 	bob 'flock lock sh -c ": >held; until [ -e free ] || [ ! -e held ]; do sleep 0.02; done"' >/dev/null &
 	wait_for 10 bob 'test -e held'
+	began=$(now_ms)
 	job=$(bob 'mosix-run -d -n n2 -o out bash job.sh')
 	wait_for 10 bob 'grep -- "-> .*:$(stat -c %i lock) " /proc/locks'
 	bob ': >free'
 	wait_for 10 bob 'test -e locked'
 	assert_eq "$(bob "mosixctl migrate -q $job n1; : >moved; mosixctl wait $job; cat out")" "$(seq 20 | xargs)"
+	echo "# bob's job took $(($(now_ms) - began)) ms"
 }
+step "bob alone" bob_works
 
 blocked_opens() {
 	local job
@@ -108,6 +111,141 @@ open_files() {
 	log_has n1 "User 1001 has [0-9]+ files open"
 }
 step "leaked descriptors" open_files
+
+record_locks() {
+	program alice owners.py <<-'PY'
+		import fcntl, os, time
+		files = [os.open(f"f{i}", os.O_RDWR | os.O_CREAT) for i in range(100)]
+		for _ in range(40):
+		    if not os.fork():
+		        try: [fcntl.lockf(f, fcntl.LOCK_SH) for f in files]
+		        except OSError as e: print(e.strerror, flush=True)
+		        break
+		time.sleep(1000)
+	PY
+	lab sh n1 sh -c 'pid=$(pgrep -ox mosix-mfsd); prlimit -p $pid --nofile=$((3 * $(ls /proc/$pid/fd | wc -l) + 1500)):'
+	alice 'mosix-run -d -n n2 -o out python3 owners.py'
+	wait_for 20 alice 'grep -q "No locks available" out'
+	bob_works
+}
+step "record locks of many processes" record_locks
+
+# An unlock waits until the job's earlier output has reached its reader.
+unlocks() {
+	program alice unlocks.py <<-'PY'
+		import fcntl, os, select, threading
+		files = [os.open("file", os.O_RDWR | os.O_CREAT) for _ in range(1100)]
+		for f in files: fcntl.flock(f, fcntl.LOCK_SH)
+		while select.select([], [1], [], 0.3)[1]: os.write(1, bytes(4096))
+		for f in files: threading.Thread(target=fcntl.flock, args=(f, fcntl.LOCK_UN)).start()
+	PY
+	alice 'ulimit -n 2000; mosix-run -n n2 python3 unlocks.py | while [ -e unlocks.py ]; do head -c 8192; sleep 1; done' >/dev/null 2>&1 &
+	wait_for 20 client_waits
+	bob 'mosix-run -n n2 flock mine echo locked' | grep -x locked
+	client_waits
+	bob_works
+	alice 'rm unlocks.py'
+}
+client_waits() { lab sh n2 sh -c '[ $(ls -l /proc/$(pgrep -ox mosix-mfs)/fd | grep -c socket:) -ge 1100 ]'; }
+step "unlocks that wait for a slow reader" unlocks
+
+client_tables() {
+	needs_fail_points
+	program alice tables.py <<-'PY'
+		import fcntl, itertools, os, time
+		f = os.open("file", os.O_RDWR | os.O_CREAT)
+		for fill in lambda i: fcntl.lockf(f, fcntl.LOCK_EX, 1, 2 * i), lambda i: os.open("/etc/hostname", os.O_RDONLY) and os.open("file", 0):
+		    try: [fill(i) for i in itertools.count()]
+		    except OSError as e: print(e.strerror, flush=True)
+		time.sleep(1000)
+	PY
+	test_number mfs/user-share 200 n2
+	wait_for 10 alice 'mosix-run -n n2 cat tables.py' # the files of the last step are closed
+	alice 'mosix-run -d -n n2 --pipe-output -o out python3 tables.py'
+	wait_for 20 alice '[ "$(xargs <out)" = "No locks available Too many open files in system" ]'
+	bob_works
+	end_jobs_of alice
+	wait_for 10 alice 'mosix-run -n n2 python3 -c "import fcntl; fcntl.lockf(open(\"file\", \"w\"), fcntl.LOCK_EX)"'
+	lab sh n2 rm /run/mosix-fail/mfs.user-share
+}
+step "the tables of locks and files in mosix-mfs; her share is free again afterwards" client_tables
+
+# All labs share the kernel's counts, so these steps need a user whom no other test has.
+carol() { lab sh -u carol n1 bash -eo pipefail -c "cd shares; $1"; }
+add_carol() {
+	on_exit 'remove_carol >/dev/null 2>&1'
+	each_node_up useradd -m -u $((2000 + BASHPID % 50000)) carol
+	lab sh -u carol n1 mkdir shares
+}
+remove_carol() { end_jobs_of carol || true; each_node_up userdel -rf carol 2>/dev/null; }
+
+# Prints the signals that count against root on a node.
+roots_signals() { lab sh "$1" sed -n 's|^SigQ:.\([0-9]*\)/.*|\1|p' /proc/self/status; }
+
+kernel_allowances() {
+	local job
+	add_carol
+	program carol fill.py <<-'PY'
+		import ctypes, os, resource, signal, threading, time
+		libc = ctypes.CDLL(None)
+		if os.environ.get("SEGMENT"): ctypes.memset(ctypes.CFUNCTYPE(ctypes.c_void_p, ctypes.c_int, ctypes.c_void_p, ctypes.c_int)(("shmat", libc))(libc.shmget(0, 8 << 20, 0o600), None, 0), 1, 8 << 20)
+		print("ready", flush=True)
+		while not os.path.exists("moved"): time.sleep(0.02)
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGRTMIN])
+		for _ in range(2000): signal.pthread_kill(threading.get_ident(), signal.SIGRTMIN)
+		while libc.inotify_init() >= 0: pass
+		print("full", flush=True)
+		time.sleep(1000)
+	PY
+	for start in "-n n2 env" "-n n1 env" "-n n1 env SEGMENT=1"; do
+		job=$(carol "rm -f out moved; mosix-run -d -o out $start python3 fill.py")
+		wait_for 20 carol 'grep -q ready out'
+		[[ $start == *n2* ]] || carol "mosixctl migrate -q $job n2"
+		carol ': >moved'
+		wait_for 20 carol 'grep -q full out'
+		assert_between "$(roots_signals n2)" 0 1000 "root's queued signals after $start"
+		bob "mosix-run -n n2 python3 -c 'import ctypes; assert ctypes.CDLL(None).inotify_init() >= 0'"
+	done
+	bob_works
+	remove_carol
+}
+step "queued signals and instances of inotify, in jobs that have started or arrived" kernel_allowances
+
+# Each job prints how many children it could start.
+processes() {
+	local first second
+	add_carol
+	program carol forks.py <<-'PY'
+		import os, time
+		while not os.path.exists("go"): time.sleep(0.02)
+		count = 0
+		try:
+		    while count < 100:
+		        if not os.fork(): time.sleep(1000)
+		        count += 1
+		except BlockingIOError: pass
+		print(count, flush=True)
+		time.sleep(1000)
+	PY
+	first=$(carol 'ulimit -u 60; mosix-run -d -n n2 -o first python3 forks.py')
+	second=$(carol 'ulimit -u 60; mosix-run -d -n n1 -o second python3 forks.py')
+	carol "mosixctl migrate -q $second n2; : >go"
+	wait_for 20 carol '[ -s first ] && [ -s second ]'
+	assert_between $(($(carol 'cat first') + $(carol 'cat second'))) 50 60 "children of $first and $second together"
+	bob_works
+	remove_carol
+}
+step "a hard limit on processes counts all her jobs on a node" processes
+
+file_size() {
+	local job
+	job=$(alice 'ulimit -f 100; mosix-run -d -n n2 python3 -c "import os, time; data = os.urandom(4 << 20); open(\"ready\", \"w\"); time.sleep(1000)"')
+	wait_for 20 alice 'test -e ready'
+	assert_match "$(fails alice "mosixctl checkpoint $job saved" 2>&1)" 'limit on files \(ulimit -Hf\).*File too large'
+	assert_eq "$(alice 'ls -A')" ready
+	alice "mosixctl migrate -q $job n1"
+}
+step "a checkpoint obeys the job's limit on the size of files" file_size
 
 # Together they exceed what a link can queue.
 many_starts() {

@@ -2,7 +2,8 @@
 /*
  * Preloaded into criu when it restores a job: where criu would create an empty memfd or System V
  * segment, it gets the one that the worker has filled (prepared_memory.h). criu then sets its size,
- * owner and seals, and adds the pages that are in the images, as it would for its own.
+ * owner and seals, and adds the pages that are in the images, as it would for its own. The
+ * job's user namespace gets its owner here too (ckpt/process/namespace_owner.h).
  */
 #include "ckpt/preload/restore/prepared_memory.h"
 
@@ -20,7 +21,9 @@
 #include <linux/nsfs.h>
 #include <linux/sched.h>
 
+#include "ckpt/preload/briefed.h"
 #include "ckpt/preload/restore/inherited_areas.h"
+#include "ckpt/process/namespace_owner.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 
@@ -107,6 +110,23 @@ static long clone_in_namespace(int ns, struct clone_args *args, size_t size)
 	return -1;
 }
 
+/* The child becomes root when criu has mapped its users. */
+static long clone_as_owner(struct clone_args *args, size_t size)
+{
+	const struct briefing_file *b = briefed_file();
+	struct former_self root;
+	long pid;
+
+	if (!b || !b->ready || !args || !(args->flags & CLONE_NEWUSER))
+		return plain_syscall(SYS_clone3, args, size);
+	if (namespace_owner_enter(&(struct namespace_owner){b->uid, b->max_processes}, &root) < 0)
+		return -1;
+	pid = plain_syscall(SYS_clone3, args, size);
+	if (pid)
+		namespace_owner_leave(&root);
+	return pid;
+}
+
 static long clone_process(struct clone_args *args, size_t size)
 {
 	const uint64_t of_first = PREPARED_FLAGS | CLONE_PARENT;
@@ -115,7 +135,7 @@ static long clone_process(struct clone_args *args, size_t size)
 	if (args && (args->flags & of_first) == of_first)
 		ns = (int)plain_syscall(SYS_open, PREPARED_NAMESPACE, O_RDONLY | O_CLOEXEC);
 	if (ns < 0)
-		return plain_syscall(SYS_clone3, args, size);
+		return clone_as_owner(args, size);
 	return clone_in_namespace(ns, args, size);
 }
 

@@ -51,6 +51,9 @@ static int open_as_user(const char *path, int flags)
 	/* Root's deputy has capabilities, so root needs its own to look at it. */
 	if (user.uid)
 		none.sets[0].effective = none.sets[1].effective = 0;
+	/* Nobody reaches into a job's user namespace without it. The modes in /proc still apply. */
+	if (tasks_namespace(deputy.pid, "user") != tasks_namespace(getpid(), "user"))
+		none.sets[0].effective |= all.sets[0].effective & 1u << CAP_SYS_PTRACE;
 	if (file_user_become(&user) == 0 && capabilities_call(SYS_capset, &none) == 0)
 		fd = open(path, flags | O_CLOEXEC);
 	(void)capabilities_call(SYS_capset, &all);

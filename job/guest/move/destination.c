@@ -68,6 +68,7 @@ static struct engine_restore describe_view(const struct job_copy *c)
 		.mounts = c->container.mounts,
 		.mount_count = c->container.mount_count,
 		.user = job_spec_user(c->spec),
+		.max_processes = job_spec_owner(c->spec).max_processes,
 		.was_parked = c->parking != NULL,
 	};
 }

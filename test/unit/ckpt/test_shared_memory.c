@@ -84,7 +84,7 @@ static void refuses_invalid_frames(void **state)
 	const struct shared_file memfd = {.kind = SHARED_MEMFD}, none = {.kind = SHARED_NONE};
 	struct shared_store *s;
 
-	assert_int_equal(shared_store_new(&s, NULL, NULL), 0);
+	assert_int_equal(shared_store_new(&s, NULL, NULL, (struct namespace_owner){0}), 0);
 	assert_int_equal(announce(s, SHARED_FILES_MAX, memfd), -EPROTO);
 	assert_int_equal(announce(s, 0, none), -EPROTO);
 	assert_int_equal(shared_store_admit(s, 0, 0, PAGE_SIZE), -EPROTO);
