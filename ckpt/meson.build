@@ -28,7 +28,6 @@ dep_ckpt_gen = declare_dependency(
 )
 
 lib_ckpt = static_library('ckpt',
-  'process/namespace_owner.c',
   'process/own_settings.c',
   'process/cpu_features.c',
   'process/elf_symbol.c',
@@ -239,7 +238,7 @@ executable('mosix-verify', 'verify/main.c', 'verify/named_files.c', 'verify/reco
 as_user = ['preload/briefed.c', 'preload/identity.c', 'process/file_user.c']
 paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c',
          'preload/hide_mounts.c', 'preload/graft.c', 'preload/edited_copy.c',
-         'preload/worker_files.c', 'process/namespace_owner.c', '../common/fd.c']
+         'preload/worker_files.c', '../common/rights/namespace_owner.c', '../common/fd.c']
 foreach name, sources : {
   'mosix-criu-dump': paths + ['preload/hide_pages.c', 'preload/dump/hide_tether.c',
                               'preload/dump/guarded_memory.c', 'preload/dump/skip_conntrack.c',

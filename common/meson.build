@@ -8,9 +8,10 @@ dep_gcrypt = dependency('libgcrypt', version: '>= 1.10').as_system()
 dep_nl = dependency('libnl-3.0').as_system()
 
 lib_common = static_library('common',
-  'system/call_filter.c',
+  'rights/call_filter.c',
+  'rights/confine.c',
+  'rights/namespace_owner.c',
   'system/cgroup.c',
-  'system/confine.c',
   'system/child.c',
   'system/child_open.c',
   'net/channel.c',

@@ -5,7 +5,7 @@
  */
 #include <unistd.h>
 
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/version.h"
 
 int main(int argc, char **argv)

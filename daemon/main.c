@@ -13,7 +13,7 @@
 
 #include "common/config/settings.h"
 #include "common/log.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/version.h"
 #include "daemon/base/instance.h"
 #include "daemon/base/service_manager.h"

@@ -7,7 +7,7 @@
 
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/version.h"
 #include "relay/privileged.h"
 #include "relay/relay.h"

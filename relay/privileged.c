@@ -17,8 +17,8 @@
 #include "common/net/interface.h"
 #include "common/net/job_address.h"
 #include "common/net/stream.h"
+#include "common/rights/confine.h"
 #include "common/system/child.h"
-#include "common/system/confine.h"
 
 #define ANSWER_MS 10000
 

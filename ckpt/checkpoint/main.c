@@ -21,7 +21,7 @@
 #include "ckpt/transfer/transfer.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/version.h"
 
 #define SEND_ERROR_MS 1000

@@ -19,8 +19,8 @@
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
 #include "common/net/message.h"
+#include "common/rights/reserved_ids.h"
 #include "common/system/proc.h"
-#include "common/system/reserved_ids.h"
 
 #define COARSE_SECONDS 2 /* of file times */
 #define ACL_MAX 1024

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "ckpt/process/namespace_owner.h"
+#include "common/rights/namespace_owner.h"
 
 /* Gets the key of segment @id. Returns -EXDEV if @init has no ipc namespace of its own. */
 int system_v_key(pid_t init, int id, uint32_t *ret);

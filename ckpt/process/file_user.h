@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Makes one thread of a root process access files as a job's user. In an agent
- * (common/system/confine.h), "root" means only the capabilities that it has kept.
+ * (common/rights/confine.h), "root" means only the capabilities that it has kept.
  */
 #ifndef MOSIX_CKPT_PROCESS_FILE_USER_H
 #define MOSIX_CKPT_PROCESS_FILE_USER_H

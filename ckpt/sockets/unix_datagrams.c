@@ -19,7 +19,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/interface.h"
-#include "common/system/reserved_ids.h"
+#include "common/rights/reserved_ids.h"
 
 /* Opens the file that a socket is bound to, with O_PATH. (linux/un.h conflicts with sys/un.h.) */
 #define SIOCUNIXFILE (SIOCPROTOPRIVATE + 0)

@@ -11,7 +11,7 @@
 #define MOSIX_CKPT_TRANSFER_SHARED_STORE_H
 
 #include "ckpt/memory/shared_file.h"
-#include "ckpt/process/namespace_owner.h"
+#include "common/rights/namespace_owner.h"
 
 struct shared_store;
 

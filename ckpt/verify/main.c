@@ -31,7 +31,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/system/saved_mounts.h"
 #include "common/version.h"
 #include "common/witness/request.h"
@@ -296,8 +296,10 @@ static int read_member(const struct series *series, const char *name, struct mem
 {
 	int r = m->records.images = make_images();
 
-	if (r < 0)
-		return err_sys(e, r, "cannot make a directory for the images");
+	if (r < 0) {
+		err_sys(e, r, "cannot make a directory for the images");
+		return r;
+	}
 	r = checkpoint_file_open(&m->file, series->dir, name, series->keys, e);
 	if (r == 0 && *m->file.base_name)
 		check_base(series, &m->file);

@@ -10,8 +10,8 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/rights/confine.h"
 #include "common/system/child.h"
-#include "common/system/confine.h"
 
 #define FURTHER_MAX (256u << 20)
 

@@ -11,11 +11,11 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/version.h"
 #include "daemon/api/metrics_http.h"
-#include "daemon/base/confined_helper.h"
 #include "daemon/base/watchers.h"
+#include "daemon/cluster/confined_helper.h"
 
 #define TEXT_MAX (64u << 20)
 

@@ -22,7 +22,7 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/number.h"
-#include "common/system/reserved_ids.h"
+#include "common/rights/reserved_ids.h"
 #include "common/version.h"
 #include "proto/mosix.pb-c.h"
 

@@ -18,9 +18,9 @@
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/version.h"
-#include "daemon/base/confined_helper.h"
+#include "daemon/cluster/confined_helper.h"
 
 #define LOOK_MS 200
 

@@ -8,8 +8,8 @@
 #define MOSIX_JOB_CONTAINER_JOB_SPEC_H
 
 #include "ckpt/process/file_user.h"
-#include "ckpt/process/namespace_owner.h"
 #include "common/err.h"
+#include "common/rights/namespace_owner.h"
 #include "job/container/stdio_ends.h"
 #include "job/init/init.h"
 #include "proto/mosix.pb-c.h"

@@ -6,8 +6,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "ckpt/process/namespace_owner.h"
 #include "common/err.h"
+#include "common/rights/namespace_owner.h"
 #include "job/container/container.h"
 
 /*

@@ -13,9 +13,9 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/rights/confine.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
-#include "common/system/confine.h"
 
 __attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cgroup)
 {

@@ -28,7 +28,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/hash.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 #include "job/watcher/divert.h"

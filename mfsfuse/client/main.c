@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -267,7 +268,7 @@ static int start_client(struct err *e)
 	if (r < 0)
 		return r;
 	if (!opt.standalone) {
-		fd_close(open(MFS_ANSWERS_AGENTS, O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+		(void)mknod(MFS_ANSWERS_AGENTS, S_IFREG | 0644, 0);
 		callers_init();
 		ops.wake_fd = closes_open_wake_fd();
 		r = dlink_start(&ops);

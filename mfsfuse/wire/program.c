@@ -11,7 +11,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/number.h"
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 #include "mfsfuse/wire/upgrade.h"
 
 enum { OPTION_RETIRE = 256, OPTION_TAKES_OVER };

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "ckpt/preload/briefed.h"
-#include "ckpt/process/namespace_owner.h"
+#include "common/rights/namespace_owner.h"
 
 #define ARGUMENTS_MAX 6
 

@@ -3,7 +3,7 @@
  * Preloaded into criu when it restores a job: where criu would create an empty memfd or System V
  * segment, it gets the one that the worker has filled (prepared_memory.h). criu then sets its size,
  * owner and seals, and adds the pages that are in the images, as it would for its own. The
- * job's user namespace gets its owner here too (ckpt/process/namespace_owner.h).
+ * job's user namespace gets its owner here too (common/rights/namespace_owner.h).
  */
 #include "ckpt/preload/restore/prepared_memory.h"
 
@@ -23,9 +23,9 @@
 
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/restore/inherited_areas.h"
-#include "ckpt/process/namespace_owner.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/rights/namespace_owner.h"
 
 #define PREPARED_FLAGS ((uint64_t)(CLONE_NEWUSER | CLONE_NEWIPC))
 

@@ -22,8 +22,8 @@
 #include "common/net/channel.h"
 #include "common/net/join_token.h"
 #include "common/net/message.h"
+#include "common/rights/confine.h"
 #include "common/system/child.h"
-#include "common/system/confine.h"
 
 #define VALID_SECONDS 3600
 #define ANSWER_MS 10000

@@ -11,8 +11,8 @@
 #include <utlist.h>
 
 #include "common/mfs/ioctl.h"
+#include "common/rights/reserved_ids.h"
 #include "common/scope_lock.h"
-#include "common/system/reserved_ids.h"
 #include "common/witness/request.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/cache/refused_mappings.h"

@@ -17,8 +17,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/rights/confine.h"
 #include "common/system/child.h"
-#include "common/system/confine.h"
 
 #define NAME "mosix-closer"
 #define GROUPS_MAX 4096

@@ -6,9 +6,9 @@
 
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
+#include "mfsfuse/server/base/file_shares.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/files/exports.h"
-#include "mfsfuse/server/files/file_shares.h"
 #include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/inotify/file_events.h"
 #include "mfsfuse/server/ops/handlers.h"

@@ -3,7 +3,7 @@
  * Drops users and capabilities; see confine.h. It avoids glibc's setresuid() and its relatives,
  * which wait for ever in a child of clone3() whose parent has threads.
  */
-#include "common/system/confine.h"
+#include "common/rights/confine.h"
 
 #include <errno.h>
 #include <pwd.h>
@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "common/system/reserved_ids.h"
+#include "common/rights/reserved_ids.h"
 
 struct identity {
 	uid_t real, effective;
@@ -62,7 +62,7 @@ int confine_capabilities(uint64_t keep)
 bool confine_find_account(uid_t *ret_uid, gid_t *ret_gid)
 {
 	_cleanup_file_ FILE *accounts = fopen("/etc/passwd", "re");
-	struct passwd account, *found;
+	struct passwd account = {0}, *found;
 	char line[4096];
 
 	*ret_uid = *ret_gid = HELPER_SPARE_ID;

@@ -4,8 +4,8 @@
  * The functions change only the calling thread, so call them before there is a second one. They
  * return 0 or a negative errno.
  */
-#ifndef MOSIX_COMMON_SYSTEM_CONFINE_H
-#define MOSIX_COMMON_SYSTEM_CONFINE_H
+#ifndef MOSIX_COMMON_RIGHTS_CONFINE_H
+#define MOSIX_COMMON_RIGHTS_CONFINE_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,7 +13,7 @@
 #include <sys/types.h>
 #include <linux/capability.h>
 
-#include "common/system/call_filter.h"
+#include "common/rights/call_filter.h"
 
 #define CAP_BIT(cap) (UINT64_C(1) << (cap))
 

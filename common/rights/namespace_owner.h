@@ -5,8 +5,8 @@
  * allowances. Nor may the job's user, who could enter it and become root through its identity map.
  * So each user has a second user ID, under which no process runs, for owning them.
  */
-#ifndef MOSIX_CKPT_PROCESS_NAMESPACE_OWNER_H
-#define MOSIX_CKPT_PROCESS_NAMESPACE_OWNER_H
+#ifndef MOSIX_COMMON_RIGHTS_NAMESPACE_OWNER_H
+#define MOSIX_COMMON_RIGHTS_NAMESPACE_OWNER_H
 
 #include <stdint.h>
 #include <sys/resource.h>

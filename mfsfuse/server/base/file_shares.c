@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Counts each user's open files, over all sessions; see file_shares.h. */
-#include "mfsfuse/server/files/file_shares.h"
+#include "mfsfuse/server/base/file_shares.h"
 
 #include <errno.h>
 #include <pthread.h>

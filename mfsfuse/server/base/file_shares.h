@@ -4,8 +4,8 @@
  * free, so some are always left for the next user. An owner of record locks counts as a file.
  * Any thread may call these functions.
  */
-#ifndef MOSIX_MFSFUSE_SERVER_FILES_FILE_SHARES_H
-#define MOSIX_MFSFUSE_SERVER_FILES_FILE_SHARES_H
+#ifndef MOSIX_MFSFUSE_SERVER_BASE_FILE_SHARES_H
+#define MOSIX_MFSFUSE_SERVER_BASE_FILE_SHARES_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -3,8 +3,8 @@
  * The user IDs that MOSIX uses for itself. They lie far above those that distributions, directory
  * services and container managers hand out. mosix-mfs-inotify has the last 256.
  */
-#ifndef MOSIX_COMMON_SYSTEM_RESERVED_IDS_H
-#define MOSIX_COMMON_SYSTEM_RESERVED_IDS_H
+#ifndef MOSIX_COMMON_RIGHTS_RESERVED_IDS_H
+#define MOSIX_COMMON_RIGHTS_RESERVED_IDS_H
 
 #include <sys/types.h>
 
@@ -19,7 +19,7 @@
 #define OWNER_UID_FIRST 0xf0000000u
 #define OWNER_UID_COUNT 0x0fff0000u
 
-/* Returns who owns the user namespaces of @user's jobs (ckpt/process/namespace_owner.h). */
+/* Returns who owns the user namespaces of @user's jobs (common/rights/namespace_owner.h). */
 static inline uid_t owner_uid_of(uid_t user)
 {
 	return user ? OWNER_UID_FIRST + user % OWNER_UID_COUNT : 0;

@@ -3,8 +3,8 @@
  * Runs a program that serves strangers without root's rights, and starts it again when it ends. The
  * daemon keeps the listening socket, so that clients wait meanwhile.
  */
-#ifndef MOSIX_DAEMON_BASE_CONFINED_HELPER_H
-#define MOSIX_DAEMON_BASE_CONFINED_HELPER_H
+#ifndef MOSIX_DAEMON_CLUSTER_CONFINED_HELPER_H
+#define MOSIX_DAEMON_CLUSTER_CONFINED_HELPER_H
 
 #include <stdint.h>
 

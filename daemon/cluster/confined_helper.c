@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts such a program, answers it, and notices its end; see confined_helper.h. */
-#include "daemon/base/confined_helper.h"
+#include "daemon/cluster/confined_helper.h"
 
 #include <errno.h>
 #include <limits.h>

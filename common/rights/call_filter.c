@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the calls of each filter; see call_filter.h. */
-#include "common/system/call_filter.h"
+#include "common/rights/call_filter.h"
 
 #include <errno.h>
 #include <fcntl.h>

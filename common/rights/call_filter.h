@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The system call filters of MOSIX's own processes. A refused call fails with ENOSYS. */
-#ifndef MOSIX_COMMON_SYSTEM_CALL_FILTER_H
-#define MOSIX_COMMON_SYSTEM_CALL_FILTER_H
+#ifndef MOSIX_COMMON_RIGHTS_CALL_FILTER_H
+#define MOSIX_COMMON_RIGHTS_CALL_FILTER_H
 
 enum call_filter {
 	/* These allow a short list. */

@@ -3,7 +3,7 @@
  * Changes the IDs around a clone(); see namespace_owner.h. The effective user becomes the owner.
  * The real one changes too, because Linux copies no limit on processes from root.
  */
-#include "ckpt/process/namespace_owner.h"
+#include "common/rights/namespace_owner.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -13,21 +13,21 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <linux/capability.h>
 
-#include "ckpt/process/file_user.h"
-#include "common/system/reserved_ids.h"
+#include "common/rights/reserved_ids.h"
 
 int namespace_owner_enter(const struct namespace_owner *o, struct former_self *ret)
 {
 	const uid_t owner = owner_uid_of(o->user);
-	struct capabilities rights;
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+	struct __user_cap_data_struct rights[_LINUX_CAPABILITY_U32S_3];
 	struct rlimit limit;
-	int r;
 
 	*ret = (struct former_self){.dumpable = prctl(PR_GET_DUMPABLE), .parent = getppid()};
 	if (!owner)
 		return 0;
-	if (capabilities_call(SYS_capget, &rights) < 0 || getrlimit(RLIMIT_NPROC, &limit) < 0 ||
+	if (syscall(SYS_capget, &header, rights) < 0 || getrlimit(RLIMIT_NPROC, &limit) < 0 ||
 	    prctl(PR_GET_PDEATHSIG, &ret->death_signal) < 0 ||
 	    syscall(SYS_setresuid, owner, owner, 0) < 0)
 		return -errno;
@@ -35,12 +35,10 @@ int namespace_owner_enter(const struct namespace_owner *o, struct former_self *r
 	ret->processes = limit;
 	setfsuid(0);
 	limit.rlim_cur = o->max_processes ? MIN(o->max_processes, limit.rlim_max) : limit.rlim_max;
-	r = capabilities_call(SYS_capset, &rights);
-	if (r == 0 && setrlimit(RLIMIT_NPROC, &limit) < 0)
-		r = -errno;
-	if (r < 0)
-		namespace_owner_leave(ret);
-	return r;
+	if (syscall(SYS_capset, &header, rights) == 0 && setrlimit(RLIMIT_NPROC, &limit) == 0)
+		return 0;
+	namespace_owner_leave(ret);
+	return -errno;
 }
 
 void namespace_owner_leave(const struct former_self *f)
