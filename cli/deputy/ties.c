@@ -122,6 +122,25 @@ static bool has_common_policy(void)
 	return policy == SCHED_OTHER || policy == SCHED_BATCH || policy == SCHED_IDLE;
 }
 
+static bool has_limited_speculation(unsigned long which)
+{
+	const int state = prctl(PR_GET_SPECULATION_CTRL, which, 0, 0, 0);
+
+	return state > 0 && (unsigned int)state & PR_SPEC_PRCTL &&
+	       (unsigned int)state & (PR_SPEC_DISABLE | PR_SPEC_FORCE_DISABLE);
+}
+
+/* A split keeps them (ckpt/process/own_settings.h), but a new start would not. */
+static bool has_own_restrictions(void)
+{
+	int tsc = PR_TSC_ENABLE;
+
+	(void)prctl(PR_GET_TSC, &tsc);
+	return prctl(PR_GET_MDWE, 0, 0, 0, 0) > 0 || tsc != PR_TSC_ENABLE ||
+	       has_limited_speculation(PR_SPEC_STORE_BYPASS) ||
+	       has_limited_speculation(PR_SPEC_INDIRECT_BRANCH);
+}
+
 /* These outlast execve(), but a job does not get them. */
 static bool has_own_state(struct err *obstacle)
 {
@@ -136,6 +155,8 @@ static bool has_own_state(struct err *obstacle)
 		return err_set(obstacle, true,
 			       "has its own personality or scheduling policy; start it without "
 			       "setarch or chrt");
+	if (has_own_restrictions())
+		return err_set(obstacle, true, "inherits restrictions such as PR_SET_MDWE");
 	if (has_timer(ITIMER_REAL) || has_timer(ITIMER_VIRTUAL) || has_timer(ITIMER_PROF))
 		return err_set(obstacle, true, "inherits a timer; limit its time with timeout(1)");
 	return sigpending(&pending) < 0 || !sigisemptyset(&pending);
