@@ -183,6 +183,8 @@ static int check_entry(ProtobufCMessage *m, void *arg)
 	return check_name(c, f->reg->name, false);
 }
 
+#define PIPE_IS_OPEN "is in use; end the program that has it open"
+
 /* A named pipe joins only the processes of one node. */
 static int check_open_file(void *arg, const struct proc_file *file)
 {
@@ -193,7 +195,17 @@ static int check_open_file(void *arg, const struct proc_file *file)
 	/* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): all bytes are set */
 	HASH_FIND(hh, c->holders, &key, sizeof(key), h);
 	if (h && file->is_pipe)
-		report(c, h, "named pipe", "is in use; end the program that has it open");
+		report(c, h, "named pipe", PIPE_IS_OPEN);
+	return 0;
+}
+
+static int check_pipes(struct check *c)
+{
+	if (!c->job->is_pipe_open)
+		return proc_files_of_others(check_open_file, c);
+	for (struct holder *h = c->holders; h; h = h->hh.next)
+		if (c->job->is_pipe_open(h->key.dev, h->key.inode))
+			report(c, h, "named pipe", PIPE_IS_OPEN);
 	return 0;
 }
 
@@ -210,7 +222,7 @@ int taken_names_find(const struct taken_names_job *job, struct findings *finding
 		r = image_edit(job->images, "files.img", IMAGE_MAGIC_FILES,
 			       &image__file__descriptor, check_entry, &c);
 	if (r == 0 && c.has_pipes)
-		r = proc_files_of_others(check_open_file, &c);
+		r = check_pipes(&c);
 	HASH_ITER (hh, c.holders, h, next) {
 		HASH_DEL(c.holders, h);
 		free(h);

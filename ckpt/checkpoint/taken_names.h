@@ -13,6 +13,8 @@
 #include "common/err.h"
 
 struct taken_names_job {
+	/* For a caller that may not search /proc itself; or NULL. */
+	bool (*is_pipe_open)(dev_t dev, ino_t inode);
 	int images;             /* before image_fix_files() */
 	const Kept__List *kept; /* or NULL */
 	struct job_tree tree;

@@ -70,7 +70,7 @@ static int become_caller(void)
 
 	if (r >= 0 && fchownat(scratch, ".", user->uid, (gid_t)-1, 0) < 0)
 		r = -errno;
-	if (r >= 0 && !original_runs && !request->only_contents)
+	if (r >= 0 && !request->only_contents)
 		r = preview_prepare(user->uid);
 	if (r < 0)
 		return r;
@@ -233,7 +233,8 @@ static void preview_later_writes(const struct member *m)
 
 static int check_names(const struct member *m, const struct job_tree *tree)
 {
-	const struct taken_names_job names = {.images = m->records.images,
+	const struct taken_names_job names = {.is_pipe_open = preview_is_pipe_open,
+					      .images = m->records.images,
 					      .kept = m->kept,
 					      .tree = *tree,
 					      .home_root = "/",

@@ -12,25 +12,61 @@
 #include "common/fd.h"
 #include "common/rights/confine.h"
 #include "common/system/child.h"
+#include "common/system/proc_files.h"
 
 #define FURTHER_MAX (256u << 20)
 
 static int child = -1;
 
-static bool ask_tracker(int sk, uid_t caller)
+struct pipe_key {
+	dev_t dev;
+	ino_t inode;
+};
+
+static int is_that_pipe(void *key, const struct proc_file *file)
+{
+	const struct pipe_key *k = key;
+
+	return file->is_pipe && file->dev == k->dev && file->ino == k->inode;
+}
+
+static bool ask_tracker(struct witness_request *m, int file, uid_t caller)
 {
 	_cleanup_free_ char *names = NULL;
-	_cleanup_fd_ int file = -1;
 	struct packer further = {0};
-	struct witness_request m;
 
-	if (confine_capabilities(0) < 0 || call_filter_install(CALLS_OF_AGENT) < 0 ||
-	    unix_receive_fd(sk, &m, sizeof(m), &file, 0) != sizeof(m) ||
-	    fd_read_all(file, FURTHER_MAX, &names, &further.len) < 0 || m.kind != WITNESS_PREVIEW ||
-	    (caller && m.uid != caller))
+	if (m->kind != WITNESS_PREVIEW || (caller && m->uid != caller) ||
+	    fd_read_all(file, FURTHER_MAX, &names, &further.len) < 0)
 		return false;
 	further.data = (uint8_t *)names;
-	return witness_ask(-1, &m, &further) == 0 && send(sk, &m, sizeof(m), MSG_NOSIGNAL) > 0;
+	return witness_ask(-1, m, &further) == 0;
+}
+
+/* The size tells the questions apart. One byte answers that about a pipe, or says "no tracker". */
+static bool answer_question(int sk, uid_t caller)
+{
+	union {
+		struct witness_request tracker;
+		struct pipe_key pipe;
+	} q;
+	_cleanup_fd_ int file = -1;
+	const ssize_t len = unix_receive_fd(sk, &q, sizeof(q), &file, 0);
+	char is_open;
+
+	if (len == sizeof(q.tracker) && ask_tracker(&q.tracker, file, caller))
+		return send(sk, &q.tracker, sizeof(q.tracker), MSG_NOSIGNAL) > 0;
+	is_open = (char)(len == sizeof(q.pipe) && proc_files_of_others(is_that_pipe, &q.pipe) > 0);
+	return len > 0 && send(sk, &is_open, 1, MSG_NOSIGNAL) > 0;
+}
+
+static _Noreturn void serve(int sk, uid_t caller)
+{
+	const uint64_t to_read_proc = CAP_BIT(CAP_SYS_PTRACE) | CAP_BIT(CAP_DAC_READ_SEARCH);
+
+	if (confine_capabilities(to_read_proc) == 0 && call_filter_install(CALLS_OF_AGENT) == 0)
+		while (answer_question(sk, caller))
+			;
+	_exit(EXIT_SUCCESS);
 }
 
 int preview_prepare(uid_t caller)
@@ -44,10 +80,20 @@ int preview_prepare(uid_t caller)
 	setup.keep[0] = sk[1];
 	pid = child_fork(&setup, NULL);
 	if (pid == 0)
-		_exit(!ask_tracker(sk[1], caller));
+		serve(sk[1], caller);
 	close(sk[1]);
 	child = sk[0];
 	return pid < 0 ? pid : 0;
+}
+
+bool preview_is_pipe_open(dev_t dev, ino_t inode)
+{
+	const struct pipe_key key = {dev, inode};
+	char is_open = false;
+
+	if (send(child, &key, sizeof(key), MSG_NOSIGNAL) > 0)
+		(void)recv(child, &is_open, 1, 0);
+	return is_open;
 }
 
 void preview_ask(const Mosix__CheckpointHead *head, struct witness_request *m,
