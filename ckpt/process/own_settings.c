@@ -46,7 +46,8 @@ struct search {
 	struct own_settings *found;
 	const char *cgroup;
 	pid_t init;
-	struct call_site site; /* of the current process */
+	struct call_site site; /* this and the next of the current process */
+	uint64_t room;         /* for a call's result */
 };
 
 void own_settings_done(struct own_settings *s)
@@ -69,37 +70,47 @@ static long call_prctl(struct injection *in, int option, long first, long second
 			   0);
 }
 
-/* Makes a call that writes up to 8 bytes to its second argument. */
-static int call_for_value(struct injection *in, pid_t pid, long nr, int option, uint64_t *ret)
+/* A thread's own stack pointer may lead nowhere. Returns 0 if the process has ended. */
+static uint64_t find_room(pid_t pid)
 {
-	const uint64_t room = inject_find_room(in, pid, sizeof(*ret));
+	struct proc_stat st;
+
+	return proc_stat(pid, &st) < 0 ? 0 : st.stack;
+}
+
+/* Makes a call that writes up to 8 bytes to its second argument. */
+static int call_for_value(struct injection *in, uint64_t room, long nr, int option, uint64_t *ret)
+{
 	int r, swapped;
 
 	*ret = 0;
-	if (!room || inject_swap(pid, room, ret, sizeof(*ret)) < 0)
-		return -EFAULT;
+	if (inject_swap(in->tid, room, ret, sizeof(*ret)) < 0) {
+		room = inject_find_room(in, in->tid, sizeof(*ret));
+		if (!room || inject_swap(in->tid, room, ret, sizeof(*ret)) < 0)
+			return -EFAULT;
+	}
 	r = (int)inject_call(in, nr, option, (long)room, 0, 0);
-	swapped = inject_swap(pid, room, ret, sizeof(*ret));
+	swapped = inject_swap(in->tid, room, ret, sizeof(*ret));
 	return r < 0 ? r : swapped;
 }
 
-static int read_amx_permission(struct injection *in, pid_t pid)
+static int read_amx_permission(struct injection *in, uint64_t room)
 {
 	uint64_t permitted;
-	const int r = call_for_value(in, pid, SYS_arch_prctl, ARCH_GET_XCOMP_PERM, &permitted);
+	const int r = call_for_value(in, room, SYS_arch_prctl, ARCH_GET_XCOMP_PERM, &permitted);
 
 	return r < 0 ? r : (int)(permitted >> TILE_DATA & 1);
 }
 
 /* Returns the value, or a negative errno. What this kernel lacks has its usual value. */
-static long read_setting(struct injection *in, pid_t pid, const struct kind *k)
+static long read_setting(struct injection *in, uint64_t room, const struct kind *k)
 {
 	const bool is_speculation = k->get == PR_GET_SPECULATION_CTRL;
 	uint64_t written;
 	long r;
 
 	if (k->get == PR_GET_TSC) {
-		r = call_for_value(in, pid, in->site.is_32bit ? I386_PRCTL : SYS_prctl, k->get,
+		r = call_for_value(in, room, in->site.is_32bit ? I386_PRCTL : SYS_prctl, k->get,
 				   &written);
 		r = r < 0 ? r : (long)written;
 	} else {
@@ -112,15 +123,16 @@ static long read_setting(struct injection *in, pid_t pid, const struct kind *k)
 	return r < 0 ? r : r & k->mask;
 }
 
-static int read_settings(struct own_settings *s, struct injection *in, pid_t pid, pid_t tid)
+static int read_settings(const struct search *search, struct injection *in, pid_t pid, pid_t tid)
 {
+	struct own_settings *s = search->found;
 	struct own_setting one;
 	int r = 0;
 
 	for (uint32_t i = 0; r == 0 && i < ARRAY_SIZE(kinds); i++) {
 		const struct kind *k = &kinds[i];
-		const long value =
-			k->is_of_thread || pid == tid ? read_setting(in, pid, k) : k->usual;
+		const long value = k->is_of_thread || pid == tid ? read_setting(in, search->room, k)
+								 : k->usual;
 
 		if (value == k->usual)
 			continue;
@@ -131,7 +143,7 @@ static int read_settings(struct own_settings *s, struct injection *in, pid_t pid
 	}
 	if (r < 0 || pid != tid || in->site.is_32bit || !(cpu_xcr0() >> TILE_DATA & 1))
 		return r;
-	r = read_amx_permission(in, pid);
+	r = read_amx_permission(in, search->room);
 	if (r <= 0)
 		return r;
 	r = proc_ns_pid(pid, &one.tid);
@@ -149,7 +161,7 @@ static int ask_thread(void *arg, pid_t pid, pid_t tid)
 		return 0;
 	if (r < 0)
 		return r;
-	r = read_settings(s->found, &in, pid, tid);
+	r = read_settings(s, &in, pid, tid);
 	ended = inject_end(&in);
 	return r < 0 ? r : ended;
 }
@@ -165,6 +177,7 @@ static int ask_processes(void *arg)
 		if (pids[i] == s->init)
 			continue;
 		s->site = inject_find_site(pids[i]);
+		s->room = find_room(pids[i]);
 		r = tasks_each_thread_of(pids[i], ask_thread, s);
 	}
 	return r;
@@ -203,7 +216,7 @@ int own_settings_request_amx(pid_t pid)
 
 	if (r < 0)
 		return r;
-	r = read_amx_permission(&in, pid);
+	r = read_amx_permission(&in, find_room(pid));
 	if (r == 0)
 		r = (int)inject_call(&in, SYS_arch_prctl, ARCH_REQ_XCOMP_PERM, TILE_DATA, 0, 0);
 	ended = inject_end(&in);

@@ -104,6 +104,35 @@ restrictions() {
 }
 try "a job's own restrictions hold after moves and a restore, and keep it from an older node" restrictions
 
+stays_restricted() {
+	job_dir family
+	lab push n1 - "$job_base/work/family/job.py" <<-'PY'
+		import ctypes, os, shutil
+		shutil.copy("/usr/bin/python3", "child")
+		assert ctypes.CDLL(None).prctl(65, 1, 0, 0, 0) == 0
+		os.system("""for i in 1 2 3 4 5 6; do ./child -c 'import ctypes, time
+		while time.process_time() < 0.3: pass
+		print(ctypes.CDLL(None).prctl(66, 0, 0, 0, 0))' & done; wait""")
+	PY
+	assert_eq "$(lab sh -u "$job_user" n1 sh -c 'cd work/family; mosix-run --spread --send child python3 job.py' | tr -d '\n')" 111111
+}
+try "the programs of a family keep PR_SET_MDWE" stays_restricted
+
+without_stack() {
+	job_dir bare
+	lab push n1 - "$job_base/work/bare/job.c" <<-'C'
+		#include <stdio.h>
+		int main(void) { puts("all"); fflush(stdout); __asm__ volatile("xor %esp, %esp; 1: mov $34, %eax; syscall; jmp 1b"); }
+	C
+	lab sh -u "$job_user" n1 gcc -o work/bare/job work/bare/job.c
+	job_start bare -n n1 -- ./job
+	wait_for 20 shown bare
+	job_move bare n2
+	lab sh n1 mosixctl kill "$(job_id bare)"
+	wait_for 10 job_ended bare
+}
+try "a thread without a stack moves" without_stack
+
 not_offered() {
 	assert_eq "$(lab sh -u "$job_user" n1 mosix-run python3 -c 'import ctypes, errno
 c = ctypes.CDLL(None, use_errno=True)
