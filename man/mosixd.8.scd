@@ -133,7 +133,8 @@ users' jobs in _mosixd.service_, because systemd could then not restart *mosixd*
 
 The helpers that read the network run as _\_mosix_. The packages create that account; after an
 installation from source, run *systemd-sysusers*. MOSIX also reserves the user IDs from 4026531840
-upwards, and a node refuses a user's jobs if an account has the ID that would own them. _SECURITY.md_
+upwards, and a node refuses a user's jobs if an account has the ID that would own them, also as a
+subordinate ID in _/etc/subuid_. It cannot see subordinate IDs from a directory service. _SECURITY.md_
 lists the rights of each process.
 
 # REQUIREMENTS

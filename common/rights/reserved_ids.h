@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The user IDs that MOSIX uses for itself. They lie far above those that distributions, directory
- * services and container managers hand out. mosix-mfs-inotify has the last 256.
+ * The user IDs that MOSIX uses for itself. They lie far above those that distributions and
+ * directory services hand out, and admission checks that. mosix-mfs-inotify has the last 256.
  */
 #ifndef MOSIX_COMMON_RIGHTS_RESERVED_IDS_H
 #define MOSIX_COMMON_RIGHTS_RESERVED_IDS_H

@@ -135,6 +135,36 @@ static void find_lost_groups(char *list, Mosix__Admission *a)
 	}
 }
 
+/* Container tools list whole ranges under names that are no accounts. */
+static bool is_subordinate(uid_t id)
+{
+	_cleanup_file_ FILE *ranges = fopen("/etc/subuid", "re");
+	char line[512];
+
+	while (ranges && fgets(line, sizeof(line), ranges)) {
+		char *numbers = line;
+		const char *name = strsep(&numbers, ":");
+		const uint64_t first = numbers ? number_after(numbers, "", 10) : UINT64_MAX;
+
+		if (id < first || id - first >= number_after(numbers, ":", 10) ||
+		    !strcmp(name, "root"))
+			continue;
+		/* cppcheck-suppress getpwnamCalled ; the program has one thread */
+		if (number_parse(name, 1, UINT32_MAX) > 0 || getpwnam(name))
+			return true;
+	}
+	return false;
+}
+
+/* Whoever has the ID that owns a job's namespace could enter it, and become root there. */
+static bool is_owner_taken(uid_t uid)
+{
+	if (uid >= OWNER_UID_FIRST && uid < OWNER_UID_FIRST + OWNER_UID_COUNT)
+		return true;
+	/* cppcheck-suppress getpwuidCalled ; the program has one thread */
+	return uid && (getpwuid(owner_uid_of(uid)) || is_subordinate(owner_uid_of(uid)));
+}
+
 static bool judge(uint32_t uid, bool is_strict, char *list, Mosix__Admission *a)
 {
 	char *name = NULL;
@@ -146,10 +176,7 @@ static bool judge(uint32_t uid, bool is_strict, char *list, Mosix__Admission *a)
 		a->refusal = (char *)"[users] allow in its mosixd.conf does not name that user";
 		return true;
 	}
-	/* That user could enter the job's namespace, and become root there. */
-	/* cppcheck-suppress getpwuidCalled ; the program has one thread */
-	if (uid >= OWNER_UID_FIRST ? uid < OWNER_UID_FIRST + OWNER_UID_COUNT
-				   : uid && getpwuid(owner_uid_of(uid))) {
+	if (is_owner_taken(uid)) {
 		a->refusal =
 			(char *)"an account there has a user ID that MOSIX reserves; see mosixd(8)";
 		return true;

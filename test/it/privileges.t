@@ -66,6 +66,27 @@ short_lived() {
 }
 try "those that inspect, save and verify a job" short_lived
 
+open_pipe() {
+	local job
+	job=$(alice 'mkfifo pipe; mosix-run -d -n n1 sh -c "exec 3<>pipe; : >first; exec sleep 1000"')
+	wait_for 10 alice 'test -e first'
+	alice "mosixctl checkpoint $job piped; mosixctl kill -KILL $job; mosixctl wait $job || true; mosixctl checkpoint --verify piped"
+	alice 'mosix-run -d -n n1 sh -c "exec 3<>pipe; : >second; exec sleep 1000"'
+	wait_for 10 alice 'test -e second'
+	assert_match "$(fails alice 'mosixctl checkpoint --verify piped' 2>&1)" 'named pipe .* is in use'
+}
+try "--verify sees that another job has the saved job's named pipe open" open_pipe
+
+owner_is_taken() {
+	on_exit "lab sh n2 sed -i '/:4026531840:/d' /etc/subuid"
+	lab sh n2 sh -c 'echo containers:4026531840:65536 >>/etc/subuid; systemctl reload mosixd'
+	alice 'mosix-run -n n2 true'
+	lab sh n2 sh -c 'echo bob:4026531840:65536 >>/etc/subuid; systemctl reload mosixd'
+	assert_match "$(fails alice 'mosix-run -n n2 true' 2>&1)" 'user ID that MOSIX reserves'
+	lab sh n2 sh -c 'sed -i /:4026531840:/d /etc/subuid; systemctl reload mosixd'
+}
+try "a node takes no job whose namespace another user would own" owner_is_taken
+
 # readers PORT: prints the users and names of the processes on n1 that hold a connection from that port
 readers() {
 	lab sh n1 sh -c 'for pid in $(ss -Htnp "dport = :$0" | grep -o "pid=[0-9]*" | cut -d= -f2); do
