@@ -131,14 +131,14 @@ static int check_admission(const struct move *mv, struct err *e)
 	struct job_facts j = {.job = m->job, .home = mv->machine.home};
 	int r;
 
+	r = m->needs_room ? ASK(mv->d, take_room, mv->d, j.home, m->spec, 0, e) : 0;
 	if (!m->automatic)
-		return 0;
+		return r;
 	/* A non-zero age marks a running job, which unlike a new one need not come here. */
 	j.age_ms = 1;
 	j.demand = m->demand;
 	j.memory = (uint32_t)(m->memory >> 20);
 	j.job_class = m->spec->job_class <= JOB_CLASS_MAX ? (uint8_t)m->spec->job_class : 0;
-	r = m->needs_room ? ASK(mv->d, take_room, mv->d, j.home, m->spec, 0, e) : 0;
 	if (r == 0)
 		r = ASK(mv->d, admit_job, mv->d, &j, m->claimed_load, e);
 	if (r < 0 && m->source != mv->d->config.self)

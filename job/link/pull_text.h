@@ -5,4 +5,7 @@
 
 #define PULL_WAITS ", which works only at home"
 
+/* A job that has bound a port or a name of its choice has been pulled before this. */
+#define PULL_LISTENS "listens for clients"
+
 #endif

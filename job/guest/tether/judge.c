@@ -41,6 +41,7 @@
 #include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/watched_disks.h"
+#include "job/link/pull_text.h"
 
 #define DNS_PORT 53
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
@@ -314,7 +315,7 @@ static void judge_stand_in(struct trial *t)
 
 	t->verdict->reaches_nobody = true;
 	if (t->call->number == SYS_listen && (state == SOCKET_BOUND || state == SOCKET_LISTENS)) {
-		pull(t, "listens for clients");
+		pull(t, "listens on a socket that it has bound");
 		carry(t);
 	} else if (t->call->number == SYS_connect && state == SOCKET_BOUND && read_address(t)) {
 		pull(t, "connects a socket that it has bound");
@@ -337,7 +338,7 @@ static void judge_socket_call(struct trial *t)
 		judge_stand_in(t);
 	} else if (t->call->number == SYS_listen) {
 		if (!t->copy->spec->user_placed && *find_protocol(t, protocol))
-			pull(t, "listens for clients");
+			pull(t, PULL_LISTENS);
 	} else if (!read_address(t) || t->address_len <= sizeof(sa_family_t)) {
 		return;
 	} else if (t->address.any.sa_family == AF_INET || t->address.any.sa_family == AF_INET6) {
