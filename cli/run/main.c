@@ -71,6 +71,17 @@ static void keep_mount_edges(struct run_opts *o)
 			: "elsewhere it fails at other mounts or enters them, so use --home");
 }
 
+/* OpenMP, OpenBLAS, MKL and nproc obey this. A family's processes have more than the job's CPUs. */
+static void size_thread_pools(const struct run_opts *o)
+{
+	char count[16];
+
+	if (!o->queue || !o->queue->has_cpus || o->spread)
+		return;
+	snprintf(count, sizeof(count), "%u", o->queue->cpus);
+	(void)setenv("OMP_NUM_THREADS", count, false);
+}
+
 int main(int argc, char **argv)
 {
 	static struct run_checkpoint checkpoint;
@@ -88,6 +99,7 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return status;
 	}
+	size_thread_pools(&opts);
 	warn_of_command(&opts, argv);
 	if (opts.no_tether && !opts.home && !opts.restore && mount_edges_matter(opts.argv))
 		keep_mount_edges(&opts);

@@ -26,6 +26,7 @@
 #include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/dependencies.h"
 #include "daemon/queue/deputies.h"
+#include "daemon/queue/variables.h"
 #include "job/container/job_spec.h"
 
 #define CALL_SECONDS 5.0 /* for which a stopped deputy may block its room */
@@ -416,6 +417,8 @@ static int make_try(struct mosixd *d, struct waiting_job *w, struct client *c, M
 		return err_set(e, -EBADMSG, "its record in " QUEUE_FILE " cannot be read");
 	if (c && bind_request(w, m->spec, e) < 0)
 		return -EINVAL;
+	if (variables_set(m->spec) < 0)
+		return err_sys(e, -ENOMEM, "cannot describe the job");
 	return job_start_granted(d, c, m, bundle, &turn, e);
 }
 
