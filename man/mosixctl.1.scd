@@ -77,10 +77,10 @@ filter the list of *ps*.
 	guests. If the daemon does not answer, *nproc* fails but still prints 1, because *make -j*
 	without a number has no limit.
 
-*ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_]
+*ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_] [_PID_|_JOB_...]
 	List the jobs whose home is this node and the jobs that run on it. Only their home lists
-	waiting and parked jobs, which have no node; the waiting ones come last. *-o* selects from
-	these fields:
+	waiting and parked jobs, which have no node; the waiting ones come last. With arguments,
+	list only those jobs, and fail if one is missing. *-o* selects from these fields:
 
 |[ *job*, *name*, *user*, *command*, *state*
 :< number, name, owner, command line, state
@@ -177,6 +177,10 @@ filter the list of *ps*.
 *checkpoint --info* [*-j*] _FILE_
 	Show the job, the processes and the files that _FILE_ holds. If it is damaged or another
 	user's, the command may show only its unchecked header, and exits with status 1.
+
+*logs* [*-f*] _PID_|_JOB_
+	Print the output file of a detached job, also for a week after its end, and on any node.
+	The command reads the file with the rights of the job's user.
 
 *wait* [*-jq*] _PID_|_JOB_...
 	Wait for the jobs to end, even across a restart of *mosixd*, and exit with the status of the
@@ -446,6 +450,9 @@ COMMANDS shows which command takes which option.
 
 *-f*, *--file* _FILE_
 	Write the key to _FILE_.
+
+*-f*, *--follow*
+	With *logs*: wait until the job starts, and go on printing until it has ended.
 
 *--address* _ADDRESS_
 	Set the address at which the other nodes reach this machine. The default is the one that it

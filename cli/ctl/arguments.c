@@ -16,6 +16,8 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 
+#define FOLLOW '!' /* its short option is -f, which also stands for --file */
+
 static const struct option {
 	char letter; /* unless a letter: no short option, only an ID for struct subcommand */
 	const char *name;
@@ -68,6 +70,8 @@ static const struct option {
 	{'U', "until", "TIME", offsetof(struct ctl, until), "leave out jobs that ended after TIME"},
 	{'W', "no-wait", NULL, offsetof(struct ctl, no_wait), "do not wait for the jobs"},
 	{'f', "file", "FILE", offsetof(struct ctl, file), "write the key to FILE"},
+	{FOLLOW, "follow", NULL, offsetof(struct ctl, follow),
+	 "go on printing until the job has ended"},
 	{'1', "address", "ADDRESS", offsetof(struct ctl, address),
 	 "the address at which other nodes reach this machine"},
 	{'2', "print-key", NULL, offsetof(struct ctl, print_key),
@@ -86,6 +90,14 @@ struct args {
 	int count;
 };
 
+/* Returns 0 if the option has only a long name. */
+static char short_letter(const struct option *o)
+{
+	if (o->letter == FOLLOW)
+		return 'f';
+	return (char)(isalpha(o->letter) ? o->letter : 0);
+}
+
 void ctl_print_options(FILE *out, const struct subcommand *sub)
 {
 	const char *letters = sub ? sub->options : "jq";
@@ -96,8 +108,8 @@ void ctl_print_options(FILE *out, const struct subcommand *sub)
 
 		if (!strchr(letters, o->letter))
 			continue;
-		n = !isalpha(o->letter) ? fprintf(out, "      ")
-					: fprintf(out, "  -%c, ", o->letter);
+		n = !short_letter(o) ? fprintf(out, "      ")
+				     : fprintf(out, "  -%c, ", short_letter(o));
 		n += fprintf(out, "--%s%s%s", o->name, o->arg ? " " : "", o->arg ? o->arg : "");
 		fprintf(out, "%*s%s\n", n < 24 ? 24 - n : 3, "", o->text);
 	}
@@ -109,7 +121,7 @@ void ctl_print_options(FILE *out, const struct subcommand *sub)
 static const struct option *find_letter(const struct subcommand *sub, char letter)
 {
 	for (size_t i = 0; i < OPTIONS && isalpha((unsigned char)letter); i++)
-		if (options[i].letter == letter && strchr(sub->options, letter))
+		if (short_letter(&options[i]) == letter && strchr(sub->options, options[i].letter))
 			return &options[i];
 	return NULL;
 }

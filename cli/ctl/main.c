@@ -35,7 +35,7 @@ static const struct subcommand subcommands[] = {
 	 "Prints how many tasks at a time keep the cluster busy: two for each CPU of the\n"
 	 "nodes that accept jobs from this node now.",
 	 "mosix-run --spread make -j$(mosixctl nproc)"},
-	{"ps", ctl_ps, "jaectlos>" CTL_CHOICE, "", "list jobs and where they run",
+	{"ps", ctl_ps, "jaectlos>" CTL_CHOICE, "[PID|JOB...]", "list jobs and where they run",
 	 "Lists your jobs that were started on this node or run on it. --cluster lists\n"
 	 "your jobs on all nodes. --ended shows how detached jobs ended in the last week.\n"
 	 "A job with --spread has one row, which sums its children; --tree lists them.",
@@ -64,6 +64,9 @@ static const struct subcommand subcommands[] = {
 	 "For a waiting or parked job, says what it waits for and who is ahead of it.\n"
 	 "The exit status is 1 if the job cannot move.",
 	 "mosixctl explain 1.17"},
+	{"logs", ctl_logs, "!", "PID|JOB", "print the output of a detached job",
+	 "Prints the file to which a detached job writes, also after the job has ended.",
+	 "mosixctl logs 1.17\nmosixctl logs -f 1.17"},
 	{"usage", ctl_show_usage, "jBSU", "", "sum what ended jobs have used",
 	 "Sums the number, CPU time and memory time of your ended jobs in the whole\n"
 	 "cluster; root sees all users. TIME is like 2026-12-31, '2026-12-31 18:00',\n"

@@ -20,6 +20,7 @@
 #include "daemon/api/control_socket.h"
 #include "daemon/api/end_user.h"
 #include "daemon/api/explain.h"
+#include "daemon/api/job_output.h"
 #include "daemon/api/metrics.h"
 #include "daemon/api/report.h"
 #include "daemon/api/verify_request.h"
@@ -223,6 +224,9 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		job_wait(d, who, id);
 		return;
 	}
+	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && m->only_output &&
+	    job_output_answer(d, who, id))
+		return;
 	if (queue_answer(d, who, id, m))
 		return;
 	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && ended_jobs_explain(d, who, id))

@@ -181,7 +181,7 @@ int ctl_ps_ended(struct ctl *ctl)
 	q.has_ended = q.ended = true;
 	r = missing ? ctl_cluster_jobs(ctl, &q, missing, &m) : ctl_ask_jobs(ctl, &q, &m);
 	if (!r)
-		r = job_choice_filter(ctl, m);
+		r = job_choice_filter_named(ctl, m);
 	if (!r && !ctl->json)
 		r = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &nodes);
 	if (r)

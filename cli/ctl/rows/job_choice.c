@@ -59,6 +59,43 @@ int job_choice_filter(const struct ctl *ctl, Mosix__Reply *ps)
 	return 0;
 }
 
+static bool is_named(const struct ctl *ctl, const Mosix__JobRow *row)
+{
+	for (int i = 0; i < ctl->argc; i++) {
+		Mosix__Request q = MOSIX__REQUEST__INIT;
+
+		if (ctl_parse_job(ctl->argv[i], &q) == 0 &&
+		    (q.has_job ? row->job == q.job || row->parent == q.job : row->pid == q.pid))
+			return true;
+	}
+	return !ctl->argc;
+}
+
+int job_choice_filter_named(const struct ctl *ctl, Mosix__Reply *ps)
+{
+	int r = job_choice_filter(ctl, ps);
+	size_t kept = 0;
+
+	for (int i = 0; !r && i < ctl->argc; i++) {
+		Mosix__Request q = MOSIX__REQUEST__INIT;
+
+		r = ctl_parse_job(ctl->argv[i], &q);
+		if (!r && !ctl_find_job(ps, &q))
+			r = ctl_error("job %s is not in this list; try --cluster, --all or %s",
+				      ctl->argv[i], ctl->ended ? "without --ended" : "--ended");
+	}
+	if (r)
+		return r;
+	for (size_t i = 0; i < ps->n_jobs; i++) {
+		if (is_named(ctl, ps->jobs[i]))
+			ps->jobs[kept++] = ps->jobs[i];
+		else
+			msg_free(ps->jobs[i]);
+	}
+	ps->n_jobs = kept;
+	return 0;
+}
+
 static int find_matches(struct job_choice *c, struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL, *ps = NULL;

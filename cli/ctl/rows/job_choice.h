@@ -22,6 +22,9 @@ Mosix__Request job_choice_request(const struct ctl *ctl);
 /* Removes the jobs that do not match the options from @ps. Returns 0 or an exit status. */
 int job_choice_filter(const struct ctl *ctl, Mosix__Reply *ps);
 
+/* The same, and keeps only the jobs that the arguments name, if any. Each must be among them. */
+int job_choice_filter_named(const struct ctl *ctl, Mosix__Reply *ps);
+
 /* Fills the zeroed @c for the subcommand @name. Returns 0, or an exit status after printing why. */
 int job_choice_init(struct job_choice *c, struct ctl *ctl, const char *name);
 void job_choice_done(struct job_choice *c);

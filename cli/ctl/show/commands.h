@@ -13,6 +13,7 @@ int ctl_metrics(struct ctl *ctl);
 
 /* The others have a file each. */
 int ctl_explain(struct ctl *ctl);
+int ctl_logs(struct ctl *ctl);
 int ctl_mfs(struct ctl *ctl);
 int ctl_moves(struct ctl *ctl);
 int ctl_nproc(struct ctl *ctl);

@@ -338,7 +338,7 @@ static int list_jobs(struct ctl *ctl, const struct job_fields *f, json_t *missin
 
 	r = missing ? ctl_cluster_jobs(ctl, &q, missing, &m) : ctl_ask_jobs(ctl, &q, &m);
 	if (!r)
-		r = job_choice_filter(ctl, m);
+		r = job_choice_filter_named(ctl, m);
 	if (r)
 		return r;
 	if (ctl->sort)
@@ -355,8 +355,6 @@ int ctl_ps(struct ctl *ctl)
 	struct err e = {0};
 	int r;
 
-	if (ctl->argc)
-		return ctl_usage("ps takes no argument");
 	if (ctl_max_waiting(ctl) < 0)
 		return ctl_usage("--max-waiting needs a number, not '%s'", ctl->queued);
 	if (ctl->ended)

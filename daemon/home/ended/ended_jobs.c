@@ -23,6 +23,7 @@
 #include "daemon/home/job_store.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/saved/save_notice.h"
 
 #define RECORDS_PER_USER TEST_NUMBER("ended/records", 1000)
 #define SWEEP_MS 60000
@@ -205,6 +206,13 @@ void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record)
 		DL_APPEND(o->jobs, x);
 }
 
+const Mosix__JobRecord *ended_jobs_record(const struct mosixd *d, uint64_t job)
+{
+	const struct ended_job *x = ended_job_find(d, job);
+
+	return x ? x->record : NULL;
+}
+
 bool ended_jobs_has(const struct mosixd *d, uint64_t job)
 {
 	return ended_job_find(d, job) || find_status(d, job);
@@ -238,12 +246,14 @@ static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 
 bool ended_jobs_add(const struct job *j)
 {
+	_cleanup_free_ char *output = save_notice_path(j->spec);
 	Mosix__JobRecord m;
 
 	if (ended_job_find(j->d, j->id))
 		return false;
 	make_room(j->d, j->spec->uid);
 	fill_end_record(&m, j);
+	m.output = output;
 	ended_jobs_take(j->d, &m);
 	return job_store_write(j->d, j->id, &m.base) == 0;
 }

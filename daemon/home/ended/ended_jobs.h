@@ -32,6 +32,8 @@ void ended_jobs_free(struct mosixd *d);
 
 /* Replies with the ended jobs of the requesting user, or of @all users. */
 void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
+/* Returns the record of an ended detached job, or NULL. */
+const Mosix__JobRecord *ended_jobs_record(const struct mosixd *d, uint64_t job);
 /* Answers OP_EXPLAIN. Returns false, without an answer, if the requester has no such ended job. */
 bool ended_jobs_explain(struct mosixd *d, const struct requester *who, uint64_t job);
 

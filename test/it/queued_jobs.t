@@ -1,0 +1,93 @@
+#!/bin/bash
+# Checks what a job of the queue learns and keeps, and how its user looks at it.
+# wide: variables of queued jobs, queued listeners, mosixctl logs, and ps for one job
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+lab_need 2
+. "$test_dir/queue.sh"
+
+step() { try "$1" afresh_and "$2"; }
+afresh_and() {
+	afresh
+	"$1"
+}
+node_of() { here mosixctl ps -o node "$1" | tail -n +2; }
+
+variables() {
+	local job show='echo "$MOSIX_JOB $MOSIX_CPUS ${MOSIX_MEMORY_MIB-none} ${OMP_NUM_THREADS-none}"'
+	job=$(submit -o out --on n2 --cpus 1 -m 30M sh -c "$show; nproc")
+	ends_with 0 "$job"
+	assert_eq "$(here xargs -a out)" "$job 1 30 1 1"
+	assert_match "$(here env MOSIX_JOB=x MOSIX_MEMORY_MIB=5 mosix-run -q sh -c "$show")" '^1\.[0-9]+ 1 none none$'
+	assert_match "$(here env OMP_NUM_THREADS=9 mosix-run -q --cpus 1 sh -c "$show")" ' 9$'
+}
+step "variables give a job its number, CPUs and memory" variables
+
+# listener PORT: starts a job that listens once the file "PORT.go" exists; prints its number
+listener() {
+	local job
+	job=$(submit -o "$1.out" python3 -uc "import os, socket, time
+while not os.path.exists('$1.go'): time.sleep(0.05)
+s = socket.create_server(('', $1)); print('listens'); time.sleep(600)")
+	wait_for 20 state_is "$job" running >&2
+	echo "$job"
+}
+# where_it_listens JOB PORT: lets it listen, prints its node, and ends it
+where_it_listens() {
+	here touch "$2.go"
+	wait_for 20 here grep -qx listens "$2.out" >&2
+	node_of "$1"
+	here mosixctl kill "$1" >&2
+	ends_with 143 "$1"
+	here rm "$2.go"
+}
+listeners() {
+	local blocker job
+	blocker=$(occupy n1)
+	job=$(listener 0)
+	assert_match "$(where_it_listens "$job" 0)" '^n[2-9]$'
+	assert_match "$(fails here mosixctl wait "$job" 2>&1)" "listens for clients, but does so on n"
+	assert_eq "$(where_it_listens "$(listener 7432)" 7432)" n1
+	here rm 0.out
+	job=$(listener 0)
+	here mosixctl kill "$blocker"
+	ends_with 143 "$blocker"
+	assert_eq "$(where_it_listens "$job" 0)" n1
+}
+step "a job that listens on a free port comes home only into free room" listeners
+
+logs() {
+	local blocker job follower
+	blocker=$(occupy n2)
+	job=$(submit --on n2 sh -c 'echo one; until [ -e go ]; do sleep 0.1; done; echo two')
+	assert_match "$(here mosixctl logs "$job" 2>&1)" "waits in the queue"
+	here mosixctl logs -f "$job" >"$test_tmp/followed" &
+	follower=$!
+	here mosixctl kill "$blocker"
+	wait_for 20 grep -q one "$test_tmp/followed"
+	assert_eq "$(home=n2 here mosixctl logs "$job")" one
+	crash n1
+	here touch go
+	wait "$follower"
+	assert_eq "$(xargs <"$test_tmp/followed")" "one two"
+	crash n1
+	assert_eq "$(here mosixctl logs "$job" | xargs)" "one two"
+	assert_eq "$(lab sh n1 mosixctl logs "$job" | xargs)" "one two"
+	user=bob fails here mosixctl logs "$job"
+	here ln -sf /etc/shadow "mosix-$job.out"
+	assert_match "$(fails lab sh n1 mosixctl logs "$job" 2>&1)" "Permission denied"
+}
+step "logs follows a job from the queue to its end, and reads with its user's rights" logs
+
+one_job() {
+	local first second
+	first=$(submit sleep 600)
+	second=$(submit --after "$first" true)
+	assert_eq "$(here mosixctl ps -o job "$second" | xargs)" "JOB $second"
+	assert_eq "$(here mosixctl ps -o job "$first" | xargs)" "JOB $first"
+	here mosixctl kill "$first"
+	ends_with 143 "$first"
+	assert_match "$(fails here mosixctl ps "$first" 2>&1)" "try .*--ended"
+	assert_eq "$(here mosixctl ps --ended "$first" | awk 'NR > 1 { print $1 }')" "$first"
+}
+step "ps lists the jobs that it is given" one_job
