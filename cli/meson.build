@@ -92,6 +92,7 @@ mosix_run = executable('mosix-run',
   kwargs: deputy_linkage,
   install: true,
 )
+install_data('mosix-rsh', install_dir: get_option('bindir'))
 install_data('run/wide/sitecustomize.py', 'run/wide/wide.R', install_dir: libexecdir / 'wide')
 
 dep_jansson = dependency('jansson', version: '>= 2.10').as_system()

@@ -3,6 +3,7 @@
 man_pages = [
   'mosix-batch.1',
   'mosix-make.1',
+  'mosix-rsh.1',
   'mosix-run.1',
   'mosix-sim.1',
   'mosix.7',

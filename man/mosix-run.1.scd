@@ -61,6 +61,13 @@ Options end at _PROGRAM_.
 *-L*, *--lock*
 	Keep the job on the node where it starts.
 
+*--resident*
+	Let the job belong to the node where it starts. It has its home's files, but that node's host
+	name, loopback and ports, and those of its devices that everybody may read and write. Like a
+	job with *-h*, it can use all system calls. It is never moved, saved or parked, and a drain
+	waits for its end. If home's _/etc/hosts_ leads home's name to a loopback address, the job
+	finds home's real address there. Excludes *--spread*, *--net* and the checkpoint options.
+
 *-m*, *--memory* _SIZE_
 	Declare how much memory the job will need, so that it starts on a node with that much free,
 	which reserves it. _SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of
@@ -94,7 +101,9 @@ Options end at _PROGRAM_.
 	*--replicas* and *--or-home*.
 
 *--cpus* _N_
-	With *--queue*: wait for _N_ free CPUs on one node (default 1).
+	With *--queue*: wait for _N_ free CPUs on one node (default 1). The option also sets
+	*OMP_NUM_THREADS* to _N_, unless that is set or the job has *--spread*. OpenMP, most BLAS
+	libraries and *nproc*(1) then follow it.
 
 *--priority* _N_
 	With *--queue*: set the priority, from -100 to 100 (default 0).
@@ -319,6 +328,9 @@ This leaves out the system's binaries, and an argument above 1 MiB that is not e
 program above 16 MiB, only size and time are compared. In *sh -c* and *mosix-batch*(1), arguments
 count only for the first command other than *cd*.
 
+A job that listens on a free port comes home for that only if home has room for it. Otherwise it
+listens on its node, and you get a warning. A job that binds a port of its choice always comes home.
+
 Users take turns by their recent use. The priority orders a user's own jobs, and a job may park one
 with a lower priority: that one is saved to disk, and goes on when there is room again. A job with a
 negative priority also yields to other users. A positive priority goes before other users only if
@@ -498,6 +510,9 @@ if that status was 0 or a signal killed it.
 
 *MOSIX_CONTROL*
 	As in *mosixctl*(1).
+
+*MOSIX_JOB*, *MOSIX_CPUS*, *MOSIX_MEMORY_MIB*
+	Set in a job of the queue to its number, its CPUs and, with *-m*, its memory.
 
 *MOSIX_REPLICA*
 	Set in each replica to its number, from 1 to _N_. A replacement gets the same number.

@@ -574,5 +574,6 @@ _/usr/share/doc/mosix/doc/manual_
 
 # SEE ALSO
 
-*mosix-run*(1), *mosixctl*(1), *mosix-sim*(1), *mosixd*(8), *mosix.map*(5), *mosixd.conf*(5),
-*mount.mfs*(8), *mosix-checkpoints*(7), *mosix-consistency*(7), *mosix-spread*(7), *mosix-web*(7)
+*mosix-run*(1), *mosixctl*(1), *mosix-rsh*(1), *mosix-sim*(1), *mosixd*(8), *mosix.map*(5),
+*mosixd.conf*(5), *mount.mfs*(8), *mosix-checkpoints*(7), *mosix-consistency*(7), *mosix-spread*(7),
+*mosix-web*(7)

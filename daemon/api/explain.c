@@ -252,7 +252,7 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		return;
 	}
 	a.reasons = reasons;
-	if (j && j->spec->lock)
+	if (j && j->spec->lock && !j->spec->resident)
 		reasons[a.n_reasons++] = (char *)LOCKED;
 	if (j && j->spec->private_mount) {
 		err_set(&mount, 0, "It was bound to its home at its start: %s.",

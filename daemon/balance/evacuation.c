@@ -25,6 +25,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/moves/move.h"
 #include "daemon/sample/sample.h"
+#include "job/container/job_spec.h"
 
 #define TICK_SECONDS 0.5
 /* A job counts as stuck after this many failed moves. */
@@ -92,6 +93,11 @@ static void count_copies(struct mosixd *d, struct evacuation *w)
 		if (!must_leave(w, c))
 			continue;
 		w->left++;
+		if (c->settings.resident) {
+			add_staying_job(w, c->key.job, false,
+					"it " JOB_IS_RESIDENT ", and stays until it ends");
+			continue;
+		}
 		stuck = balancer_is_stuck(c, TRIES_MAX, why);
 		w->stuck += stuck;
 		/* Limit the look-ups, because each one examines every node. */

@@ -49,6 +49,8 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->checkpoints = TEST_NUMBER("node/checkpoints", 1) != 0;
 	m->has_keeps_files = true;
 	m->keeps_files = TEST_NUMBER("node/keeps-files", 1) != 0;
+	m->has_residents = true;
+	m->residents = TEST_NUMBER("node/residents", 1) != 0;
 	m->has_home_shm = true;
 	m->home_shm = TEST_NUMBER("node/home-shm", 1) != 0;
 	m->has_restores_stashes = true;

@@ -35,7 +35,7 @@ struct copy_key {
 /* The settings of a copy, as its home last sent them (GuestSettings). */
 struct copy_settings {
 	bool received; /* false until home has sent the fields below */
-	bool lock, frozen, stay;
+	bool lock, frozen, stay, resident;
 	bool cpu_bound, io_bound;
 	uint8_t job_class;
 	int64_t born_usec;         /* start of the job on any node, by clock_usec() */

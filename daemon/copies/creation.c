@@ -193,7 +193,7 @@ static void list_restricted_trees(const struct copy *c, const Mosix__JobSpec *sp
 static bool is_plain_start(const struct copy *c, const Mosix__JobSpec *spec)
 {
 	return c->state == MOSIX__GUEST_STATE__GUEST_STARTING && !spec->restore_file &&
-	       !spec->network && !spec->spread && !spec->split &&
+	       !spec->network && !spec->spread && !spec->split && !spec->resident &&
 	       (!spec->parent || jobid_home(c->key.job) == jobid_home(spec->parent));
 }
 

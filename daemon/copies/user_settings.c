@@ -47,6 +47,7 @@ static void take_settings(struct copy_settings *w, Mosix__GuestSettings *m)
 	copy_settings_done(w);
 	w->received = true;
 	w->lock = m->lock;
+	w->resident = m->resident;
 	w->frozen = m->frozen;
 	w->stay = m->stay;
 	w->cpu_bound = m->cpu_bound;

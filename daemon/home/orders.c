@@ -154,6 +154,7 @@ static void send_settings(const struct job *j, bool frozen)
 	m.job = j->id;
 	m.gen = j->copy.gen;
 	m.lock = s->lock;
+	m.has_resident = m.resident = s->resident;
 	m.frozen = frozen;
 	m.stay = j->d->admin.stay;
 	m.n_allowed = s->n_allowed;

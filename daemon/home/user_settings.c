@@ -11,6 +11,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "job/container/job_spec.h"
 
 int job_search_error(const struct job *j, struct err *e)
 {
@@ -35,6 +36,8 @@ int job_lock(struct job *j, bool on, struct err *e)
 
 	if (job_is_sought(j))
 		return job_search_error(j, e);
+	if (j->spec->resident && !on)
+		return err_set(e, -EPERM, "Job %s " JOB_IS_RESIDENT, jobid_str(j->id).s);
 
 	j->spec->has_lock = true;
 	j->spec->lock = on;

@@ -29,6 +29,7 @@
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 #include "job/container/descriptor_spec.h"
+#include "job/container/job_spec.h"
 #include "job/container/private_mounts.h"
 
 /* ------------------------------------------------------------------ state machines */
@@ -372,6 +373,8 @@ static int check_job(const struct job *j, const struct node *target, const struc
 		return err_set(e, -EBUSY, "Job %s is parked, or about to be", id.s);
 	if ((job_is_moving(j) || j->move.queued) && !can_displace(j, who))
 		return err_set(e, -EBUSY, "Job %s is being moved already", id.s);
+	if (j->spec->resident)
+		return err_set(e, -EPERM, "Job %s " JOB_IS_RESIDENT, id.s);
 	if (j->spec->lock)
 		return err_set(e, -EPERM, "Job %s is locked to its node (see mosixctl unlock)",
 			       id.s);

@@ -166,7 +166,8 @@ static void on_missed(struct job *j, const Mosix__Pull *m)
 {
 	struct err e;
 
-	if (!j->spec->tethered || j->spec->network || declines(j) || find_service(j, m) <= 0)
+	if (!j->spec->tethered || j->spec->network || j->spec->resident || declines(j) ||
+	    find_service(j, m) <= 0)
 		return;
 	err_set(&e, 0,
 		"datagrams for UDP port %u of localhost have gone to %s, and not to the server at "

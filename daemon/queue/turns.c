@@ -436,9 +436,9 @@ static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mos
 		  int *bundle)
 {
 	const uint32_t node = w->grant.node;
-	/* The queue does not know which nodes can give a job the /dev/shm of its home. */
-	const bool fits_home = m && m->spec->home_shm && node != d->config.self &&
-			       job_spec_allows(m->spec, d->config.self);
+	/* The queue does not know which nodes take a resident job, or one with home's /dev/shm. */
+	const bool fits_home = m && (m->spec->home_shm || m->spec->resident) &&
+			       node != d->config.self && job_spec_allows(m->spec, d->config.self);
 	struct err e;
 	int r;
 

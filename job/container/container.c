@@ -21,6 +21,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/config/home_hosts.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -29,6 +30,7 @@
 #include "common/system/mount_attributes.h"
 #include "common/system/mountinfo.h"
 #include "common/word_list.h"
+#include "job/container/node_devices.h"
 #include "proto/mosix.pb-c.h"
 
 #define CONTAINER_DIR CONF_JOB_DIR "/copy"
@@ -526,6 +528,18 @@ static int share_shm(struct container *c, const struct container_trees *t, struc
 	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], false, e);
 }
 
+/* Gives a resident job what differs from other jobs. */
+static int settle_on_node(struct container *c, const struct container_trees *t, struct err *e)
+{
+	int r = t->has_node_devices ? node_devices_copy(CONTAINER_DIR "/ext/dev") : 0;
+
+	if (r == 0 && t->hosts)
+		r = write_file(CONTAINER_DIR "/hosts", t->hosts, strlen(t->hosts));
+	if (r < 0)
+		return err_sys(e, r, "cannot give the job its node's devices and names");
+	return t->hosts ? build_bind(c, "hosts", CONTAINER_DIR "/hosts", HOSTS_FILE, false, e) : 0;
+}
+
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
 {
 	/* The fail point builds the container of an older version. */
@@ -539,6 +553,8 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 		return err_sys(e, r, "cannot bind %s, the home node's tree", t->tree);
 	c->far_tree = t->tree[1] ? strdup(t->tree) : NULL;
 	r = build_binds(c, t, e);
+	if (r >= 0)
+		r = settle_on_node(c, t, e);
 	if (r >= 0)
 		r = add_own_mounts(c, OWN_SYS, OWN_RUN, e);
 	if (r >= 0 && shares && (t->bound_to_home || t->shares_run))

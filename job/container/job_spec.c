@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/utsname.h>
 
 #include "common/cleanup.h"
 #include "common/files/mount_point.h"
@@ -110,6 +111,10 @@ bool job_spec_never_moves(const Mosix__JobSpec *spec)
 
 const char *job_spec_hostname(const Mosix__JobSpec *spec)
 {
+	static struct utsname node;
+
+	if (spec->resident && uname(&node) == 0)
+		return node.nodename;
 	return spec->hostname ? spec->hostname : "localhost";
 }
 
@@ -162,7 +167,7 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 		if (spec->ignored_signals[i] >= 1 && spec->ignored_signals[i] <= 64)
 			s->ignored_signals |= 1ull << (spec->ignored_signals[i] - 1);
 	s->background = spec->background;
-	s->never_moves = job_spec_never_moves(spec);
+	s->never_moves = job_spec_never_moves(spec) || spec->resident;
 	s->pid = spec->pid > 1 && spec->pid <= INT32_MAX ? spec->pid : 0;
 	s->parent_pid = job_spec_has_placeholder(spec) ? spec->parent_pid : 0;
 	s->wait_all = spec->wait_all;

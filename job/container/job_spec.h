@@ -69,6 +69,7 @@ bool job_spec_shares_shm(const Mosix__JobSpec *spec);
 bool job_spec_shares_ipc(const Mosix__JobSpec *spec);
 /* True if no process of the job can ever leave its home. */
 bool job_spec_never_moves(const Mosix__JobSpec *spec);
+#define JOB_IS_RESIDENT "belongs to its node (mosix-run --resident)"
 /* True if the job starts again when this try fails. */
 bool job_spec_has_retries(const Mosix__JobSpec *spec);
 /* True if home replaces a copy that it cannot reach; see job/guest/lease.h. */

@@ -28,6 +28,8 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.home_node = jobid_home(c->job),
 		.tree = job_copy_find_tree(c, tree),
 		.bound_to_home = job_spec_never_moves(spec) && job_copy_is_at_home(c),
+		.has_node_devices = spec->resident,
+		.hosts = job_copy_is_at_home(c) ? NULL : spec->hosts,
 		.rules = spec->mount_rules,
 		.rule_count = spec->n_mount_rules,
 		.shares_run = spec->shares_run,

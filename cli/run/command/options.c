@@ -53,6 +53,7 @@ enum {
 	OPT_SPREAD,
 	OPT_WIDE,
 	OPT_SEND,
+	OPT_RESIDENT,
 	OPT_RETRY
 };
 
@@ -73,6 +74,8 @@ static const struct argp_option options[] = {
 	{"or-home", 'F', NULL, 0, "with --on: run at home if none of those nodes is available", 0},
 	{"home", 'h', NULL, 0, "run the job here and keep it here", 0},
 	{"lock", 'L', NULL, 0, "keep the job on the node where it starts", 0},
+	{"resident", OPT_RESIDENT, NULL, 0,
+	 "give the job the name, devices and ports of its node, and never move it", 0},
 	{"cpu-bound", 'c', NULL, 0, "the job mostly computes: ignore where its files are", 0},
 	/* These abbreviations are older than --cpus. */
 	{"cp", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
@@ -141,6 +144,8 @@ static const struct argp_option options[] = {
 	 "with --detach: resume from the last checkpoint when the job's node dies", 2},
 	{"restore", OPT_RESTORE, "FILE", 0,
 	 "resume from the checkpoint FILE instead of starting a program", 2},
+	/* This abbreviation is older than --resident. */
+	{"res", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"new-home", OPT_NEW_HOME, NULL, 0,
 	 "with --restore: the job's home is gone for good; this node replaces it", 2},
 	{"same-output", OPT_SAME_OUTPUT, NULL, 0,
@@ -295,6 +300,9 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "--spread excludes --home, --lock and --no-tether, because its processes must be "
 		 "able to leave and to come back"},
 		{o->spread && o->replicas, "--spread and --replicas exclude each other"},
+		{o->resident && (o->spread || o->network || o->restore || o->checkpoint_every),
+		 "--resident excludes --spread, --net and checkpoints, because the job belongs to "
+		 "one node"},
 		{o->own_shm && (o->home_shm || o->spread),
 		 "--own-shm excludes --home-shm and --spread"},
 		{o->restore && (o->home_shm || o->own_shm),
@@ -378,6 +386,8 @@ static bool *option_flag(struct run_opts *o, int key)
 		return &o->wait_all;
 	case OPT_SPREAD:
 		return &o->spread;
+	case OPT_RESIDENT:
+		return &o->resident;
 	case 'b':
 		return &o->best;
 	case 'F':

@@ -29,6 +29,7 @@
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/saved/save_notice.h"
 #include "daemon/home/start/placement.h"
+#include "job/container/job_spec.h"
 
 #define FIRST_RETRY_SECONDS 2u
 #define RETRY_SECONDS 60u
@@ -148,6 +149,8 @@ int checkpoint_check_job(const struct job *j, struct err *e)
 		return err_set(e, -EBUSY, "it is starting; try again");
 	if (!job_is_under_way(j) || job_is_sought(j) || job_awaits_recovery(j) || j->life.is_killed)
 		return err_set(e, -EAGAIN, "It is not running");
+	if (j->spec->resident)
+		return err_set(e, -ENOTSUP, "it " JOB_IS_RESIDENT);
 	if (j->spec->parent)
 		return err_set(
 			e, -ENOTSUP,

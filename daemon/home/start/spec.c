@@ -6,18 +6,22 @@
  */
 #include "daemon/home/start/spec.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 #include <termios.h>
 
 #include "ckpt/process/own_shm.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/config/home_hosts.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/system_trees.h"
@@ -99,6 +103,10 @@ static int check_placement_options(const Mosix__JobSpec *s, struct err *e)
 	for (size_t i = 0; i < s->n_allowed; i++)
 		if (s->allowed[i] < 1 || s->allowed[i] > NODE_MAX)
 			return err_set(e, -EINVAL, "There is no node %u", s->allowed[i]);
+	if (s->resident &&
+	    (s->spread || s->automatic || s->network || s->restore_file || s->checkpoint_every))
+		return err_set(e, -EINVAL,
+			       "a resident job has no children, own network or checkpoints");
 	node_numbers_sort(s->allowed, s->n_allowed);
 	return 0;
 }
@@ -332,6 +340,19 @@ static void relay_unreachable_files(struct mosixd *d, Mosix__JobSpec *s)
 	}
 }
 
+/* The job's mount cannot follow a symbolic link. */
+static void set_hosts(const struct mosixd *d, Mosix__JobSpec *s)
+{
+	const struct in_addr address = d->config.own_node.addr;
+	_cleanup_free_ char *text = NULL;
+	struct stat st;
+
+	free(steal_ptr(s->hosts));
+	if (s->resident && address.s_addr && lstat(HOSTS_FILE, &st) == 0 && S_ISREG(st.st_mode) &&
+	    file_read_at(AT_FDCWD, HOSTS_FILE, HOME_HOSTS_MAX, &text, NULL) == 0)
+		s->hosts = home_hosts_rewrite(text, s->hostname, inet_ntoa(address));
+}
+
 int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 {
 	struct utsname u;
@@ -345,7 +366,9 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 	if (r < 0)
 		return err_sys(e, r, "Cannot describe the job");
 	relay_unreachable_files(d, s);
-	s->has_change_log = s->change_log = allows_change_log(&d->config.conf) && !s->n_nfs_mounts;
+	s->has_change_log = s->change_log =
+		allows_change_log(&d->config.conf) && !s->n_nfs_mounts && !s->resident;
+	set_hosts(d, s);
 	return 0;
 }
 
@@ -426,7 +449,9 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->has_carries = s->carries = m->carries && s->tethered && TEST_NUMBER("job/carries", 1);
 	s->has_home_numbers = true;
 	s->home_numbers = s->tethered && TEST_NUMBER("job/home-numbers", 1);
-	s->user_placed = (m->node && *m->node) || s->n_allowed;
+	s->user_placed = (m->node && *m->node) || s->n_allowed || s->resident;
+	if (s->resident)
+		s->has_lock = s->lock = true;
 	s->has_any_cpu = s->any_cpu = m->any_cpu || (m->node && *m->node);
 	s->has_same_cpu = s->same_cpu = m->same_cpu;
 	s->has_home_shm = s->home_shm = s->home_shm || m->names_shm;
@@ -441,7 +466,8 @@ int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct 
 	const Mosix__JobNetwork plain = MOSIX__JOB_NETWORK__INIT;
 	Mosix__JobSpec *s = m->spec;
 
-	if (s->network || m->shared_network || s->restore_file || !d->config.conf.own_networks)
+	if (s->network || m->shared_network || s->restore_file || s->resident ||
+	    !d->config.conf.own_networks)
 		return 0;
 	s->network = msg_copy(&plain.base);
 	return s->network ? 0 : err_sys(e, -ENOMEM, "Cannot describe the job");
@@ -478,6 +504,8 @@ int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct er
 		lack = "keep a job's files in its checkpoints (--roll-back, --keep-files)";
 	else if (info && s->home_shm && !info->home_shm)
 		lack = "give a job the /dev/shm of its home (--own-shm does without it)";
+	else if (info && s->resident && !info->residents)
+		lack = "run a job that belongs to its node (--resident)";
 	else if (info && s->queue && !info->queue)
 		lack = "run a job of the queue (--queue)";
 	else if (info && s->shares_run && !info->descriptors)

@@ -229,6 +229,8 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	struct err why;
 	int r;
 
+	if (c->spec->resident)
+		return refuse(&(struct err){"It " JOB_IS_RESIDENT "."}, ret);
 	if (!job.is_frozen && obstacles_has_lost_writes(c, &why))
 		return refuse(&why, ret);
 	if (job.is_frozen && job.keeps_numbers && job_copy_is_saving(c))

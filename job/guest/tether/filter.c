@@ -227,7 +227,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const uint32_t first = spec->pids ? spec->pids->first : 0;
 	const uint32_t end = spec->pids ? first + spec->pids->count : 0;
 	const bool is_away = !job_copy_is_at_home(c);
-	const bool holds_sockets = is_away && !spec->network;
+	const bool holds_sockets = is_away && !spec->network && !spec->resident;
 	const bool holds_statfs = is_away && c->watches_names;
 	const bool holds_sharing = is_away && spec->automatic;
 	const struct sock_filter head[] = {TETHER_MARK, LOAD(arch)};

@@ -12,6 +12,7 @@ unit_tests += {
   'common_exports': [[], [dep_common]],
   'common_fail_point': [[], [dep_common]],
   'common_fd': [[], [dep_common]],
+  'common_home_hosts': [[], [dep_common]],
   'common_ip_packet': [[], [dep_common, dep_policy]],
   'common_job_address': [[], [dep_common, dep_policy]],
   'common_join_token': [[], [dep_tls]],

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Walks /dev and its own folders, such as /dev/infiniband; see node_devices.h. */
+#include "job/container/node_devices.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <linux/openat2.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+
+#define FOR_ALL 0666
+
+/* Creates the folder @to with its first device. The job's own devices and links stay. */
+static int copy_device(const char *to, const char *name, dev_t number)
+{
+	char path[PATH_MAX];
+	const int r = mkdir_p(to, 0755);
+
+	if (r < 0)
+		return r;
+	if ((size_t)snprintf(path, sizeof(path), "%s/%s", to, name) >= sizeof(path))
+		return -ENAMETOOLONG;
+	if (mknod(path, S_IFCHR, number) < 0)
+		return errno == EEXIST ? 0 : -errno;
+	return chmod(path, FOR_ALL) < 0 ? -errno : 0;
+}
+
+static int copy_devices(int from, const char *to)
+{
+	_cleanup_dir_ DIR *dir = NULL;
+	const struct dirent *e;
+	struct stat st;
+	int r = fd_opendir(from, ".", &dir);
+
+	while (r == 0 && (e = readdir(dir)))
+		if (fstatat(from, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    S_ISCHR(st.st_mode) && (st.st_mode & FOR_ALL) == FOR_ALL)
+			r = copy_device(to, e->d_name, st.st_rdev);
+	return r;
+}
+
+/* Leaves out other file systems, such as /dev/pts, and folders that not everybody may enter. */
+static int copy_folder(int top, const char *name, const char *dev)
+{
+	_cleanup_fd_ int from = open_resolved(top, name, O_PATH | O_DIRECTORY,
+					      RESOLVE_NO_XDEV | RESOLVE_NO_SYMLINKS);
+	char to[PATH_MAX];
+	struct stat st;
+
+	if (from < 0 || fstat(from, &st) < 0 || !(st.st_mode & S_IXOTH))
+		return 0;
+	snprintf(to, sizeof(to), "%s/%s", dev, name);
+	return copy_devices(from, to);
+}
+
+int node_devices_copy(const char *dev)
+{
+	_cleanup_dir_ DIR *top = NULL;
+	const struct dirent *e;
+	int r = fd_opendir(AT_FDCWD, "/dev", &top);
+
+	if (r == 0)
+		r = copy_devices(dirfd(top), dev);
+	while (r == 0 && (e = readdir(top)))
+		if (e->d_type == DT_DIR && e->d_name[0] != '.')
+			r = copy_folder(dirfd(top), e->d_name, dev);
+	return r;
+}

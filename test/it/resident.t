@@ -1,0 +1,107 @@
+#!/bin/bash
+# Checks mosix-run --resident and mosix-rsh.
+# wide: a resident job has its node's name, devices and ports, and nothing moves or saves it
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+lab_need 2
+. "$test_dir/queue.sh"
+needs_fail_points
+
+step() { try "$1" afresh_and "$2"; }
+afresh_and() {
+	afresh
+	"$1"
+}
+node_of() { here mosixctl ps -o node "$1" | tail -n +2; }
+
+names() {
+	here touch mark
+	assert_eq "$(here mosix-run -n n2 hostname)" n1
+	assert_eq "$(here mosix-run --resident -n n2 sh -c 'hostname; ls' | xargs)" "n2 mark"
+	assert_eq "$(here mosix-run --resident -q --on n2 hostname)" n2
+	assert_eq "$(here mosix-run --resident -n n1 hostname)" n1
+}
+step "a resident job has home's files and its node's name" names
+
+on_exit 'lab sh n2 rm -rf /dev/test-cards /dev/test-private /dev/test-closed'
+devices() {
+	lab sh n2 sh -ec 'cd /dev; mkdir test-cards; mkdir -m 700 test-closed
+		mknod -m 666 test-cards/0 c 1 5; mknod -m 666 test-closed/0 c 1 5; mknod -m 660 test-private c 1 5'
+	assert_eq "$(here mosix-run --resident -n n2 sh -c 'echo /dev/test-*; head -c 3 /dev/test-cards/0 | wc -c' | xargs)" \
+		"/dev/test-cards 3"
+	fails here mosix-run -n n2 test -e /dev/test-cards
+}
+step "it gets the devices that everybody may use on its node, and no others" devices
+
+hosts=$(lab sh n1 cat /etc/hosts)
+set_hosts() { lab sh n1 sh -c 'cat >/etc/hosts'; }
+on_exit 'set_hosts <<<"$hosts"'
+finds_home() {
+	local address
+	address=$(lab sh n2 getent hosts n1 | cut -d' ' -f1)
+	printf '127.0.1.1 n1\n%s\n' "$(grep -vw n1 <<<"$hosts")" | set_hosts
+	assert_match "$(here getent hosts n1)" '^127\.0\.1\.1 '
+	assert_match "$(here mosix-rsh n2 getent hosts n1)" "^$address "
+	set_hosts <<<"$hosts"
+}
+step "home's name leads to home, even if home's /etc/hosts gives it a loopback address" finds_home
+
+server='import socket; c = socket.create_server(("127.0.0.1", 7431)).accept()[0]; c.send(b"here"); c.recv(1)'
+answers() { [ "$(lab sh n2 bash -c 'head -c 4 </dev/tcp/127.0.0.1/7431')" = here ]; }
+listens() {
+	local job
+	job=$(submit --resident --on n2 python3 -c "$server")
+	wait_for 20 answers
+	ends_with 0 "$job"
+}
+step "it listens on its node" listens
+
+on_exit 'lab sh n2 mosixctl undrain'
+stays() {
+	local job command
+	job=$(submit --resident --on n2 sh -c 'touch runs; until [ -e go ]; do sleep 0.1; done')
+	wait_for 20 here test -e runs
+	for command in "migrate $job n1" "unlock $job" "checkpoint $job saved" "park $job" "explain $job"; do
+		# shellcheck disable=SC2086
+		assert_match "$(fails here mosixctl $command 2>&1)" "belongs to its node" "$command"
+	done
+	crash n2
+	lab sh n2 mosixctl drain >"$test_tmp/drain" 2>&1 &
+	wait_for 20 grep -q "belongs to its node" "$test_tmp/drain"
+	assert_eq "$(node_of "$job")" n2
+	here touch go
+	ends_with 0 "$job"
+	wait $!
+	lab sh n2 mosixctl undrain
+}
+step "it is not moved, saved or parked, and a drain waits for it and says so" stays
+
+refusals() {
+	local option
+	for option in --spread --net "--checkpoint-every 1h"; do
+		# shellcheck disable=SC2086
+		assert_match "$(fails here mosix-run --resident $option true 2>&1)" resident "$option"
+	done
+}
+step "options that need a move or a checkpoint are refused" refusals
+
+launcher() {
+	assert_eq "$(here mosix-rsh n2 'A=1; export A;' hostname ';' printenv A | xargs)" "n2 1"
+	assert_eq "$(echo input | here mosix-rsh n2 cat)" input
+	assert_status 7 here mosix-rsh n2 exit 7
+	assert_status 125 here mosix-rsh n2
+	assert_status 125 here mosix-rsh nowhere true
+	here mosix-rsh n2 '(sleep 0.3; touch late) &'
+	here test -e late
+}
+step "mosix-rsh runs shell text, and passes input and status" launcher
+
+on_exit 'lab sh n2 sh -c "rm -f /run/mosix-fail/node.residents; systemctl restart mosixd"'
+is_refused() { assert_match "$(fails here mosix-run --resident -n n2 true 2>&1)" "belongs to its node"; }
+old_node() {
+	test_number node/residents 0 n2
+	crash n2
+	wait_for 20 is_refused
+	assert_eq "$(here mosix-run --resident hostname)" n1
+}
+step "a node with an older release gets no resident job" old_node
