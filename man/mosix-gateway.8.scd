@@ -23,7 +23,8 @@ These changes outlive the jobs and *mosixd*, but not a reboot.
 Device _mosix0_
 	A TUN device with the gateway's IPv4 and IPv6 addresses and the route to the pool (see
 	_pool_ in *mosixd.conf*(5)). Its _route_localnet_ is on, so that clients at 127.0.0.1 reach
-	published ports. A route to ::1 in the table _local_ does the same for IPv6.
+	published ports. A route to ::1 in the table _local_ does the same for IPv6. It claims a
+	speed of 1 Mbit/s, so that MPI libraries prefer the real devices.
 
 nftables table _inet mosix_
 	Leads published ports to jobs, and gives the jobs' outgoing connections the address of this

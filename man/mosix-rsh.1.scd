@@ -30,9 +30,6 @@ mpirun --mca plm_rsh_agent mosix-rsh --mca plm_ssh_no_tree_spawn 1 -H n1:2,n2:2,
 mpirun -launcher rsh -launcher-exec "$(command -v mosix-rsh)" -hosts n1:2,n2:2,n3:2 -n 6 ./a.out
 ```
 
-If a job with its own network has run on a node, that node has the device _mosix0_, whose address
-MPICH may choose. Then name the real device, as in *UCX_NET_DEVICES=eth0*.
-
 # SEE ALSO
 
 *mosix-run*(1), *mosix*(7)

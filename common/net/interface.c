@@ -12,9 +12,11 @@
 #include <sched.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
+#include <linux/ethtool.h>
 #include <linux/if_tun.h>
 #include <linux/pkt_sched.h>
 #include <linux/rtnetlink.h>
+#include <linux/sockios.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
@@ -66,6 +68,16 @@ int tun_open(const char *name)
 	    ioctl(fd, TUNSETOFFLOAD, TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6) < 0)
 		return -errno;
 	return steal_fd(&fd);
+}
+
+int interface_claim_speed(const char *name, uint16_t speed)
+{
+	_cleanup_fd_ int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ethtool_cmd link = {.cmd = ETHTOOL_SSET, .speed = speed, .duplex = DUPLEX_FULL};
+	struct ifreq q = {.ifr_data = (char *)&link};
+
+	snprintf(q.ifr_name, sizeof(q.ifr_name), "%s", name);
+	return fd < 0 || ioctl(fd, SIOCETHTOOL, &q) < 0 ? -errno : 0;
 }
 
 /* ------------------------------------------------------------------ netlink */

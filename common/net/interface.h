@@ -34,6 +34,8 @@ int tun_open(const char *name);
 
 /* Switches a device on. Sets its MTU too, unless @mtu is 0. */
 int interface_up(unsigned int index, uint32_t mtu);
+/* Sets the speed that a TUN device reports, in Mbit/s. It does not limit the device. */
+int interface_claim_speed(const char *name, uint16_t speed);
 /* Gives a device an address of @family in a pool (common/net/job_address.h). */
 int interface_add_address(unsigned int index, int family, uint32_t address, uint32_t prefix);
 int interface_add_default_route(unsigned int index, int family);

@@ -124,6 +124,9 @@ static int configure_device(struct pool pool, bool *ret_ipv6)
 	const unsigned int index = if_nametoindex(GATEWAY_DEVICE);
 	int r = interface_up(index, TUN_MTU);
 
+	/* MPICH's UCX chooses the fastest device, and other machines cannot reach this one. */
+	if (r == 0)
+		(void)interface_claim_speed(GATEWAY_DEVICE, 1);
 	if (r == 0)
 		r = interface_add_address(index, AF_INET, pool_gateway(pool), pool.prefix);
 	/* Clients at 127.0.0.1 must reach published ports. The rules keep jobs away from it. */

@@ -12,6 +12,7 @@ lab_need 3 --writable-usr
 prepare() {
 	tar -C "$layer" -c usr etc/alternatives etc/openmpi | lab sh -x n1 sh -c 'tar -C / -xP && ldconfig'
 	lab sh n1 sh -c 'hosts=$(grep -vw n1 /etc/hosts); printf "127.0.1.1 n1\n%s\n" "$hosts" >/etc/hosts'
+	each_node_up mosix-run -h --net true # leaves the device mosix0
 	here tee ranks.c >/dev/null <<-'END'
 		#include <mpi.h>
 		#include <stdio.h>
@@ -31,7 +32,7 @@ prepare() {
 		}
 	END
 }
-try_or_end "n1 has both MPIs, and Debian's line for its own name in /etc/hosts" prepare
+try_or_end "n1 has both MPIs and Debian's 127.0.1.1 in /etc/hosts; all nodes have mosix0" prepare
 
 computes() { # MPI PATTERN
 	local example
