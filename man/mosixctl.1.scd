@@ -70,6 +70,11 @@ filter the list of *ps*.
 	*--since* or *--until* cuts through such a sum. Node *-* stands for jobs that ended on no
 	node, and for sums that have lost theirs.
 
+*usage* [*-j*] *--now*
+	Show every user how many jobs, CPUs and memory each user holds on each node. A job of the
+	queue holds the CPUs that it has asked for, and any other job those that it keeps busy. A job
+	holds the memory that it has declared or that it uses, whichever is more.
+
 *nproc* [*-j*]
 	Print how many tasks at a time keep the cluster busy, for *make -j* or *xargs -P* under
 	*mosix-run --spread*. That is two for each usable CPU, and at most 1024. A part of a CPU
@@ -389,6 +394,9 @@ COMMANDS shows which command takes which option.
 	Refresh the list every second, or every _SECONDS_, until you press *q*. Without a terminal,
 	print it repeatedly.
 
+*--now*
+	With *usage*: show what running jobs hold.
+
 *--history*
 	With *--json*, add the last ten minutes of up to 1024 nodes, since this *mosixd* started.
 
@@ -537,7 +545,8 @@ _reason_ and _text_. _downtime_usec_, _total_usec_ and _bytes_ are as for *migra
 *usage* prints an array _usage_ and an object _total_, with _jobs_, _cpu_usec_ and
 _memory_byte_seconds_. The rows also have the keys of *--by*: _period_ (null for *earlier*), _uid_
 and _user_, and _node_. _exact_ is false if the sums cover more hours than were asked for, and
-_missing_ is as for *ps --cluster*.
+_missing_ is as for *ps --cluster*. With *--now* it prints _missing_ and an array _holdings_, with
+_node_, _uid_, _user_, _jobs_, _cpus_ and _memory_bytes_.
 
 *nproc* prints _nproc_, and the numbers of _cpus_ and _nodes_ that it has counted.
 

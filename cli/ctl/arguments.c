@@ -68,6 +68,7 @@ static const struct option {
 	{'S', "since", "TIME", offsetof(struct ctl, since),
 	 "leave out jobs that ended before TIME"},
 	{'U', "until", "TIME", offsetof(struct ctl, until), "leave out jobs that ended after TIME"},
+	{'+', "now", NULL, offsetof(struct ctl, now), "show how much of each node each user holds"},
 	{'W', "no-wait", NULL, offsetof(struct ctl, no_wait), "do not wait for the jobs"},
 	{'f', "file", "FILE", offsetof(struct ctl, file), "write the key to FILE"},
 	{FOLLOW, "follow", NULL, offsetof(struct ctl, follow),

@@ -67,7 +67,7 @@ static const struct subcommand subcommands[] = {
 	{"logs", ctl_logs, "!", "PID|JOB", "print the output of a detached job",
 	 "Prints the file to which a detached job writes, also after the job has ended.",
 	 "mosixctl logs 1.17\nmosixctl logs -f 1.17"},
-	{"usage", ctl_show_usage, "jBSU", "", "sum what ended jobs have used",
+	{"usage", ctl_show_usage, "jBSU+", "", "sum what ended jobs have used",
 	 "Sums the number, CPU time and memory time of your ended jobs in the whole\n"
 	 "cluster; root sees all users. TIME is like 2026-12-31, '2026-12-31 18:00',\n"
 	 "yesterday or 7d, and counts in whole hours.",

@@ -42,6 +42,7 @@
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
 #include "daemon/queue/commands.h"
+#include "daemon/queue/holdings.h"
 
 #define CHECK_SECONDS 20.0
 
@@ -368,6 +369,8 @@ static void handle_node_request(struct mosixd *d, const struct requester *who,
 		forget_request(d, who, m);
 	else if (m->op == MOSIX__REQUEST_OP__OP_PS)
 		answer_ps(d, who, m);
+	else if (m->op == MOSIX__REQUEST_OP__OP_USAGE && m->usage && m->usage->now)
+		holdings_report(d, who);
 	else if (m->op == MOSIX__REQUEST_OP__OP_USAGE)
 		accounts_report(d, who, m->usage);
 	else if (m->op == MOSIX__REQUEST_OP__OP_MOVES)

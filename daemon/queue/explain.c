@@ -93,6 +93,8 @@ static void say_place(struct mosixd *d, struct answer *a, uint64_t job, const st
 	if (p.other_jobs)
 		say(a, NULL, "It takes turns with %u job%s of other users of its home",
 		    p.other_jobs, plural(p.other_jobs));
+	if (p.node && p.report.cpus)
+		say(a, NULL, "To see who holds the nodes, run mosixctl usage --now");
 }
 
 static void say_blocks(struct answer *a, const Mosix__WaitingJob *m)

@@ -79,6 +79,18 @@ logs() {
 }
 step "logs follows a job from the queue to its end, and reads with its user's rights" logs
 
+holdings() {
+	local blocker job
+	blocker=$(user=bob occupy n2 -m 40M)
+	job=$(submit --on n2 true)
+	wait_for 10 explains "$job" "usage --now"
+	assert_eq "$(here mosixctl usage --now | xargs)" "NODE USER JOBS CPUS MEMORY n2 bob 1 $cpus.0 40.0 MiB"
+	assert_match "$(here mosixctl usage --now --json)" '"memory_bytes": 41943040'
+	user=bob here mosixctl kill "$blocker"
+	ends_with 0 "$job"
+}
+step "a waiting user sees how much others hold" holdings
+
 one_job() {
 	local first second
 	first=$(submit sleep 600)

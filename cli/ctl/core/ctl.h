@@ -53,6 +53,7 @@ struct ctl {
 	const char *until;   /* usage */
 	const char *last;    /* moves */
 	const char *port;    /* web */
+	bool now;            /* usage */
 	bool follow;         /* logs */
 	bool history;        /* nodes */
 	const char *queued;  /* ps --max-waiting */

@@ -155,29 +155,36 @@ static int take_reply(struct usage *u, const Mosix__Reply *m)
 	return 0;
 }
 
-static int ask_home(struct ctl *ctl, struct usage *u, const Mosix__NodeRow *n)
+int ctl_ask_usage(struct ctl *ctl, Mosix__UsageQuery *query, const Mosix__NodeRow *n,
+		  json_t *missing, Mosix__Reply **ret)
 {
-	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_USAGE);
 	char number[16];
 	struct err e;
 	int r;
 
 	if (!ctl_can_answer(n)) {
-		ctl_note_missing(u->missing, n, "it cannot be reached");
+		ctl_note_missing(missing, n, "it cannot be reached");
 		return 0;
 	}
 	snprintf(number, sizeof(number), "%u", n->node);
 	q.node = number;
-	q.usage = &u->query;
-	r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
+	q.usage = query;
+	r = client_ask(ctl->chan, &q, NULL, NULL, ret, &e);
 	if (r == -ECONNRESET || r == -EMSGSIZE)
 		return ctl_fail(CTL_FAILED, &e);
-	if (r == 0)
-		return take_reply(u, m);
-	ctl_note_missing(u->missing, n,
-			 r == -ENOTSUP ? "its MOSIX is too old to record usage" : e.text);
+	if (r < 0)
+		ctl_note_missing(missing, n,
+				 r == -ENOTSUP ? "its MOSIX is too old to record usage" : e.text);
 	return 0;
+}
+
+static int ask_home(struct ctl *ctl, struct usage *u, const Mosix__NodeRow *n)
+{
+	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	const int status = ctl_ask_usage(ctl, &u->query, n, u->missing, &m);
+
+	return m ? take_reply(u, m) : status;
 }
 
 /* ------------------------------------------------------------------ printing */
@@ -283,8 +290,11 @@ int ctl_show_usage(struct ctl *ctl)
 {
 	_cleanup_(usage_done) struct usage u = {.query = MOSIX__USAGE_QUERY__INIT,
 						.missing = json_array()};
-	int status = parse_query(ctl, &u.query);
+	int status;
 
+	if (ctl->now)
+		return ctl_show_holdings(ctl);
+	status = parse_query(ctl, &u.query);
 	if (!status)
 		status = ctl_ask_op(ctl, MOSIX__REQUEST_OP__OP_NODES, &u.nodes);
 	for (size_t i = 0; !status && i < u.nodes->n_nodes; i++)
