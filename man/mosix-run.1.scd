@@ -68,6 +68,11 @@ Options end at _PROGRAM_.
 	waits for its end. If home's _/etc/hosts_ leads home's name to a loopback address, the job
 	finds home's real address there. Excludes *--spread*, *--net* and the checkpoint options.
 
+*--scratch*
+	Give the job an empty folder on the disk of its node, and set *TMPDIR* to it. Its path in the
+	job is _/run/scratch_. It is deleted when the job or a try of it ends, so copy results out
+	first. Implies *--resident*.
+
 *-m*, *--memory* _SIZE_
 	Declare how much memory the job will need, so that it starts on a node with that much free,
 	which reserves it. _SIZE_ is in MiB unless it has the suffix *K*, *M*, *G* or *T* (powers of

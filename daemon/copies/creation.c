@@ -30,6 +30,7 @@
 #include "daemon/copies/guest_pool.h"
 #include "daemon/copies/need.h"
 #include "daemon/copies/own_nfs.h"
+#include "daemon/copies/scratch.h"
 #include "daemon/copies/stray_datagrams.h"
 #include "daemon/journal.pb-c.h"
 #include "job/container/home_mounts.h"
@@ -99,6 +100,7 @@ struct copy *copy_free(struct copy *c)
 		log_warn("Cannot remove the record of copy %s", copy_title(c));
 	change_log_remove(c->log, job);
 	lost_writes_forget(job);
+	scratch_discard(c);
 	copy_drop(c);
 	if (!has_copy_of(d, job))
 		job_marks_forget(job);
@@ -256,11 +258,17 @@ static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 	_cleanup_free_ ProtobufCBinaryData *lists =
 		calloc(2 * room + spec->n_nfs_mounts, sizeof(*lists));
 	Mosix__GuestAssign trees = MOSIX__GUEST_ASSIGN__INIT;
-	char tree[64] = "/";
+	char tree[64] = "/", scratch[SCRATCH_PATH_MAX];
 	int fd, r;
 
 	if (!lists)
 		return err_sys(e, -ENOMEM, "Cannot start a guest process");
+	if (spec->scratch && spec->resident) {
+		r = scratch_create(c, spec, scratch, e);
+		if (r < 0)
+			return r;
+		trees.scratch = scratch;
+	}
 	trees.restricted_trees = lists;
 	trees.read_only_trees = lists + room;
 	trees.own_trees = lists + 2 * room;
@@ -334,6 +342,7 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 		process_kill(&c->process);
 		process_reap(&c->process);
 		change_log_remove(c->log, job);
+		scratch_discard(c);
 		copy_drop(c);
 		return r;
 	}

@@ -540,6 +540,15 @@ static int settle_on_node(struct container *c, const struct container_trees *t, 
 	return t->hosts ? build_bind(c, "hosts", CONTAINER_DIR "/hosts", HOSTS_FILE, false, e) : 0;
 }
 
+static int add_scratch(struct container *c, const char *source, struct err *e)
+{
+	const int r = mkdir_p(CONTAINER_DIR "/ext" CONTAINER_SCRATCH, 0755);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot create " CONTAINER_SCRATCH " for the job");
+	return build_bind(c, "scratch", source, CONTAINER_SCRATCH, false, e);
+}
+
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
 {
 	/* The fail point builds the container of an older version. */
@@ -557,6 +566,8 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 		r = settle_on_node(c, t, e);
 	if (r >= 0)
 		r = add_own_mounts(c, OWN_SYS, OWN_RUN, e);
+	if (r >= 0 && t->scratch)
+		r = add_scratch(c, t->scratch, e);
 	if (r >= 0 && shares && (t->bound_to_home || t->shares_run))
 		r = share_run(c, t, e);
 	if (r >= 0 && shares_dev)

@@ -30,6 +30,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.bound_to_home = job_spec_never_moves(spec) && job_copy_is_at_home(c),
 		.has_node_devices = spec->resident,
 		.hosts = job_copy_is_at_home(c) ? NULL : spec->hosts,
+		.scratch = a->scratch,
 		.rules = spec->mount_rules,
 		.rule_count = spec->n_mount_rules,
 		.shares_run = spec->shares_run,

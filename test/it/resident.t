@@ -76,6 +76,32 @@ stays() {
 }
 step "it is not moved, saved or parked, and a drain waits for it and says so" stays
 
+scratch=/var/lib/mosix/scratch
+has_no_scratch() { [ -z "$(lab sh n2 find $scratch -mindepth 1 ! -path $scratch/gone)" ]; }
+scratch() {
+	local job
+	here mkdir kept
+	here touch kept/file
+	job=$(here env TMPDIR=/tmp mosix-run -d -o out -n n2 --scratch --on-end 'echo $TMPDIR >after' sh -ec '
+		file=$(mktemp); echo data >"$file"; ln -s "$PWD/kept" $TMPDIR/link; cat $TMPDIR/link/file
+		mkdir -p $TMPDIR/closed/deep; chmod 0 $TMPDIR/closed
+		touch runs; until [ -e go ]; do sleep 0.1; done; cat "$file"')
+	wait_for 20 here test -e runs
+	assert_eq "$(lab sh n2 sh -c "cat $scratch/$job.*/tmp.*")" data
+	user=bob home=n2 fails here ls $scratch
+	assert_eq "$(here mosix-run -n n2 --scratch sh -c 'ls -A $TMPDIR')" ""
+	lab sh n2 mkdir -p $scratch/1.999999.1/left
+	crash n2
+	wait_for 20 lab sh n2 test ! -e $scratch/1.999999.1
+	here touch go
+	ends_with 0 "$job"
+	assert_eq "$(here cat out)" data
+	wait_for 20 has_no_scratch
+	here test -e kept/file
+	wait_for 20 here grep -qx /tmp after
+}
+step "--scratch gives a private TMPDIR on the node's disk, which lasts as long as the job" scratch
+
 refusals() {
 	local option
 	for option in --spread --net "--checkpoint-every 1h"; do

@@ -54,6 +54,7 @@ enum {
 	OPT_WIDE,
 	OPT_SEND,
 	OPT_RESIDENT,
+	OPT_SCRATCH,
 	OPT_RETRY
 };
 
@@ -76,6 +77,8 @@ static const struct argp_option options[] = {
 	{"lock", 'L', NULL, 0, "keep the job on the node where it starts", 0},
 	{"resident", OPT_RESIDENT, NULL, 0,
 	 "give the job the name, devices and ports of its node, and never move it", 0},
+	{"scratch", OPT_SCRATCH, NULL, 0,
+	 "give the job a TMPDIR on its node's disk; implies --resident", 0},
 	{"cpu-bound", 'c', NULL, 0, "the job mostly computes: ignore where its files are", 0},
 	/* These abbreviations are older than --cpus. */
 	{"cp", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
@@ -300,9 +303,10 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "--spread excludes --home, --lock and --no-tether, because its processes must be "
 		 "able to leave and to come back"},
 		{o->spread && o->replicas, "--spread and --replicas exclude each other"},
-		{o->resident && (o->spread || o->network || o->restore || o->checkpoint_every),
-		 "--resident excludes --spread, --net and checkpoints, because the job belongs to "
-		 "one node"},
+		{(o->resident || o->scratch) &&
+			 (o->spread || o->network || o->restore || o->checkpoint_every),
+		 "--resident and --scratch exclude --spread, --net and checkpoints, because the "
+		 "job belongs to one node"},
 		{o->own_shm && (o->home_shm || o->spread),
 		 "--own-shm excludes --home-shm and --spread"},
 		{o->restore && (o->home_shm || o->own_shm),
@@ -388,6 +392,8 @@ static bool *option_flag(struct run_opts *o, int key)
 		return &o->spread;
 	case OPT_RESIDENT:
 		return &o->resident;
+	case OPT_SCRATCH:
+		return &o->scratch;
 	case 'b':
 		return &o->best;
 	case 'F':

@@ -79,7 +79,7 @@ struct run_opts {
 	bool close_fds;        /* … but none above 2 */
 	bool no_tether;
 	bool own_ipc;
-	bool resident;
+	bool resident, scratch;
 	bool home_shm, own_shm; /* with neither, cli/run/command/home_shm.h decides */
 	bool has_own_tmpdir;    /* TMPDIR is not the user's, and implies nothing */
 	bool spread;            /* the job's processes may leave one by one */

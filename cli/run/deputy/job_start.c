@@ -176,7 +176,8 @@ static void set_options(struct parts *p, const struct run_opts *o, const struct 
 	p->spec.has_lock = p->spec.has_home_only = p->spec.has_detach = true;
 	p->spec.lock = o->lock;
 	p->spec.home_only = o->home;
-	p->spec.has_resident = p->spec.resident = o->resident;
+	p->spec.has_resident = p->spec.resident = o->resident || o->scratch;
+	p->spec.has_scratch = p->spec.scratch = o->scratch;
 	p->spec.detach = o->detach;
 	if (o->output) {
 		p->spec.has_output = true;

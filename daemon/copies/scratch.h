@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The folders of jobs with mosix-run --scratch, on this node's disk. A copy's folder is its user's,
+ * but lies in one that only root may enter, so that only the job's mount leads there.
+ */
+#ifndef MOSIX_DAEMON_COPIES_SCRATCH_H
+#define MOSIX_DAEMON_COPIES_SCRATCH_H
+
+#include "common/err.h"
+#include "daemon/copies/copies.h"
+
+#define SCRATCH_PATH_MAX 128
+
+/* Creates an empty folder for @c, and writes its path to @ret. */
+int scratch_create(const struct copy *c, const Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
+		   struct err *e);
+/* Has the folder of @c deleted in the background, if it has one. */
+void scratch_discard(const struct copy *c);
+/* The same for what an earlier daemon has left. Call it when the table has all copies. */
+void scratch_sweep(struct mosixd *d);
+
+#endif
