@@ -59,8 +59,9 @@ struct job_pull {
 	uint8_t refusals;       /* how often home has given up */
 	int64_t stays_until_ms; /* balancing leaves it at home until then, by clock_ms() */
 	int64_t declines_until_ms;
-	int64_t retries_at_ms;   /* meanwhile, for a call that waits */
-	int64_t spreads_from_ms; /* see pull_to_spread() */
+	int64_t retries_at_ms;         /* meanwhile, for a call that waits */
+	int64_t listens_away_until_ms; /* home has had no room for a listener of the queue */
+	int64_t spreads_from_ms;       /* see pull_to_spread() */
 	uint8_t spreads;
 	struct time_budget searches; /* for the servers that it asks for */
 	uint8_t missed_searches;     /* that have not waited for the budget */

@@ -154,6 +154,8 @@ void automatic_move_refused(struct job *j, const struct requester *who, int erro
 /* pull.c */
 /* Handles the request of a job's tether. Returns -EPROTO if it is invalid. */
 int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m);
+/* True for a job of the queue that listens on a free port. Else all those would crowd home. */
+bool pull_needs_room(const struct job *j);
 /* Notes how a move for the tether has ended. */
 void pull_ended(struct job *j, bool moved, const char *why);
 

@@ -45,16 +45,15 @@ static bool is_to_spread(const struct job *j)
 	return strcmp(j->pull.why, TO_SPREAD) == 0;
 }
 
-static void give_up(struct job *j, const char *why)
+bool pull_needs_room(const struct job *j)
+{
+	return j->spec->queue && strstr(j->pull.why, PULL_LISTENS);
+}
+
+static void warn_of_staying(struct job *j, const char *why)
 {
 	struct err e;
 
-	j->pull.retries_at_ms = clock_ms() + RETRY_MS;
-	if (is_to_spread(j) || clock_ms() < j->pull.declines_until_ms)
-		return;
-	j->pull.declines_until_ms = clock_ms() + (DECLINE_MS << j->pull.refusals);
-	j->pull.refusals = MIN(j->pull.refusals + 1, DOUBLINGS);
-	j->pull.failures = 0;
 	err_set(&e, 0,
 		strstr(j->pull.why, PULL_WAITS)
 			? "%s; it waits on %s, because it cannot move: %s"
@@ -62,6 +61,17 @@ static void give_up(struct job *j, const char *why)
 		j->pull.why, node_title(j->d, j->copy.node), why);
 	log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
 	deputy_send_notice(j, e.text);
+}
+
+static void give_up(struct job *j, const char *why)
+{
+	j->pull.retries_at_ms = clock_ms() + RETRY_MS;
+	if (is_to_spread(j) || clock_ms() < j->pull.declines_until_ms)
+		return;
+	j->pull.declines_until_ms = clock_ms() + (DECLINE_MS << j->pull.refusals);
+	j->pull.refusals = MIN(j->pull.refusals + 1, DOUBLINGS);
+	j->pull.failures = 0;
+	warn_of_staying(j, why);
 }
 
 /* The guest of an automatic child knows when that may leave, so its stay only prevents ping-pong.
@@ -86,6 +96,12 @@ void pull_ended(struct job *j, bool moved, const char *why)
 		/* The job asks again from its new node. */
 		if (is_to_spread(j) || (why && strstr(why, MOVE_OVERTAKEN)))
 			return;
+		/* The job can move, so its other calls must still bring it home. */
+		if (why && pull_needs_room(j) && strstr(why, PULL_NO_ROOM)) {
+			j->pull.listens_away_until_ms = clock_ms() + DECLINE_MS;
+			warn_of_staying(j, why);
+			return;
+		}
 		if (++j->pull.failures >= (was_early ? EARLY_TRIES : MOVE_TRIES))
 			give_up(j, why);
 		return;
@@ -196,8 +212,12 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 		on_missed(j, m);
 		return 0;
 	}
-	found = declines(j) ? strstr(m->text, PULL_WAITS) && clock_ms() >= j->pull.retries_at_ms
-			    : find_service(j, m);
+	if (declines(j))
+		found = strstr(m->text, PULL_WAITS) && clock_ms() >= j->pull.retries_at_ms;
+	else if (strstr(m->text, PULL_LISTENS) && clock_ms() < j->pull.listens_away_until_ms)
+		found = 0;
+	else
+		found = find_service(j, m);
 	if (found) {
 		if (found > 0 && !job_is_moving(j) && !j->move.queued)
 			start_pull(j, m->text);

@@ -4,8 +4,6 @@
  * whether the move is live, and holds MovePrepare until the destination can see all earlier changes
  * to this node's files.
  */
-#include <string.h>
-
 #include "common/fail_point.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -15,7 +13,6 @@
 #include "daemon/mfs/sealed_trees.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
-#include "job/link/pull_text.h"
 
 /* Such a job may crowd another node for a while, or a full queue would never let it go. */
 static bool must_leave(const Mosix__Decision *why)
@@ -46,9 +43,7 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 		m.has_needs_room = m.needs_room =
 			m.spec->queue && !must_leave(&mv->job->move.request->decision);
 	}
-	/* Else all jobs that open a free port for themselves would crowd home, and leave their
-	 * room. */
-	if (mv->who.pulls && m.spec->queue && strstr(mv->job->pull.why, PULL_LISTENS))
+	if (mv->who.pulls && pull_needs_room(mv->job))
 		m.has_needs_room = m.needs_room = true;
 	FAIL_POINT("daemon/move/prepare");
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &m.base);

@@ -20,6 +20,7 @@
 #include "daemon/copies/need.h"
 #include "daemon/memory/budget.h"
 #include "daemon/memory/park_request.h"
+#include "job/link/pull_text.h"
 #include "policy/queue/room.h"
 
 #define JOB_CANNOT_MOVE                                                                   \
@@ -291,7 +292,7 @@ int granting_take_room(struct mosixd *d, uint32_t home, const Mosix__JobSpec *sp
 	if (room_release(room, home, grant) ||
 	    (make_view(d, &v) == 0 && room_admits(room, &v, &need)))
 		return 0;
-	return err_set(e, -EAGAIN, "%s has no room for the job now", node_title(d, d->config.self));
+	return err_set(e, -EAGAIN, "%s " PULL_NO_ROOM, node_title(d, d->config.self));
 }
 
 void granting_count(struct mosixd *d, uint32_t *memory_mib)

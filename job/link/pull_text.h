@@ -8,4 +8,7 @@
 /* A job that has bound a port or a name of its choice has been pulled before this. */
 #define PULL_LISTENS "listens for clients"
 
+/* Part of a node's refusal of a job of the queue. */
+#define PULL_NO_ROOM "has no room for the job now"
+
 #endif

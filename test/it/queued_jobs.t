@@ -23,11 +23,12 @@ variables() {
 }
 step "variables give a job its number, CPUs and memory" variables
 
-# listener PORT: starts a job that listens once the file "PORT.go" exists; prints its number
+# listener PORT: starts a job that listens on a free port, and then on PORT, once "PORT.go" exists; prints its number
 listener() {
 	local job
 	job=$(submit -o "$1.out" python3 -uc "import os, socket, time
 while not os.path.exists('$1.go'): time.sleep(0.05)
+socket.create_server(('', 0)).close()
 s = socket.create_server(('', $1)); print('listens'); time.sleep(600)")
 	wait_for 20 state_is "$job" running >&2
 	echo "$job"
