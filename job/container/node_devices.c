@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 #include <linux/openat2.h>
 
@@ -15,6 +16,18 @@
 #include "common/fd.h"
 
 #define FOR_ALL 0666
+#define OPEN_FOLDER 0111
+
+/* An access list might shut somebody out. */
+static bool is_public(int dir, const char *name, const struct stat *st, mode_t rights)
+{
+	char path[NAME_MAX + 32];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", dir, name);
+	return (st->st_mode & rights) == rights &&
+	       lgetxattr(path, "system.posix_acl_access", NULL, 0) < 0 &&
+	       (errno == ENODATA || errno == ENOTSUP);
+}
 
 /* Creates the folder @to with its first device. The job's own devices and links stay. */
 static int copy_device(const char *to, const char *name, dev_t number)
@@ -40,7 +53,7 @@ static int copy_devices(int from, const char *to)
 
 	while (r == 0 && (e = readdir(dir)))
 		if (fstatat(from, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-		    S_ISCHR(st.st_mode) && (st.st_mode & FOR_ALL) == FOR_ALL)
+		    S_ISCHR(st.st_mode) && is_public(from, e->d_name, &st, FOR_ALL))
 			r = copy_device(to, e->d_name, st.st_rdev);
 	return r;
 }
@@ -53,7 +66,7 @@ static int copy_folder(int top, const char *name, const char *dev)
 	char to[PATH_MAX];
 	struct stat st;
 
-	if (from < 0 || fstat(from, &st) < 0 || !(st.st_mode & S_IXOTH))
+	if (from < 0 || fstat(from, &st) < 0 || !is_public(top, name, &st, OPEN_FOLDER))
 		return 0;
 	snprintf(to, sizeof(to), "%s/%s", dev, name);
 	return copy_devices(from, to);

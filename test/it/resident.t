@@ -23,10 +23,11 @@ names() {
 }
 step "a resident job has home's files and its node's name" names
 
-on_exit 'lab sh n2 rm -rf /dev/test-cards /dev/test-private /dev/test-closed'
+on_exit 'lab sh n2 rm -rf /dev/test-{cards,private,closed,listed}'
 devices() {
-	lab sh n2 sh -ec 'cd /dev; mkdir test-cards; mkdir -m 700 test-closed
-		mknod -m 666 test-cards/0 c 1 5; mknod -m 666 test-closed/0 c 1 5; mknod -m 660 test-private c 1 5'
+	lab sh n2 sh -ec 'cd /dev; mkdir test-cards; mkdir -m 705 test-closed
+		mknod -m 666 test-cards/0 c 1 5; mknod -m 666 test-closed/0 c 1 5; mknod -m 660 test-private c 1 5
+		mknod -m 666 test-listed c 1 5; setfacl -m u:alice:--- test-listed'
 	assert_eq "$(here mosix-run --resident -n n2 sh -c 'echo /dev/test-*; head -c 3 /dev/test-cards/0 | wc -c' | xargs)" \
 		"/dev/test-cards 3"
 	fails here mosix-run -n n2 test -e /dev/test-cards
