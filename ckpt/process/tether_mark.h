@@ -23,6 +23,8 @@
 #define TETHER_LENGTH_MAX 400 /* instructions */
 #define TETHER_RESTART 513    /* the kernel's ERESTARTNOINTR, which restarts a call in any case */
 /* No signal handler may interrupt a call that the guest has taken: it would fail with EINTR. */
-#define TETHER_FLAGS (SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV)
+#define TETHER_FLAGS                                                                 \
+	(SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV | \
+	 SECCOMP_FILTER_FLAG_SPEC_ALLOW)
 
 #endif
