@@ -3,6 +3,8 @@
 #include "cli/base/queue_options.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "cli/base/typed_list.h"
 #include "common/array.h"
@@ -177,3 +179,12 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 static const struct argp argp = {.options = options, .parser = parse_option};
 
 const struct argp_child queue_options_children[] = {{.argp = &argp}, {0}};
+
+void queue_size_thread_pools(const Mosix__QueueOptions *m)
+{
+	char count[16];
+
+	snprintf(count, sizeof(count), "%u", m->cpus);
+	if (m->has_cpus)
+		(void)setenv("OMP_NUM_THREADS", count, false);
+}

@@ -28,4 +28,7 @@ extern const struct argp_child queue_options_children[];
 /* Returns false unless @text is a number from -PRIORITY_MAX to PRIORITY_MAX. */
 bool queue_priority_parse(const char *text, int32_t *ret);
 
+/* Sets OMP_NUM_THREADS to an explicit --cpus, unless it is set. BLAS and nproc obey it too. */
+void queue_size_thread_pools(const Mosix__QueueOptions *m);
+
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/base/queue_options.h"
 #include "cli/run/advice/mount_edges.h"
 #include "cli/run/advice/warnings.h"
 #include "cli/run/command/checkpoint_files.h"
@@ -13,6 +14,7 @@
 #include "cli/run/replicas.h"
 #include "cli/run/script/script_copy.h"
 #include "cli/run/wide/wide.h"
+#include "common/config/settings.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
 #include "common/system/kernel_version.h"
@@ -71,17 +73,6 @@ static void keep_mount_edges(struct run_opts *o)
 			: "elsewhere it fails at other mounts or enters them, so use --home");
 }
 
-/* OpenMP, OpenBLAS, MKL and nproc obey this. A family's processes have more than the job's CPUs. */
-static void size_thread_pools(const struct run_opts *o)
-{
-	char count[16];
-
-	if (!o->queue || !o->queue->has_cpus || o->spread)
-		return;
-	snprintf(count, sizeof(count), "%u", o->queue->cpus);
-	(void)setenv("OMP_NUM_THREADS", count, false);
-}
-
 int main(int argc, char **argv)
 {
 	static struct run_checkpoint checkpoint;
@@ -99,7 +90,11 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return status;
 	}
-	size_thread_pools(&opts);
+	if (opts.scratch && setenv("TMPDIR", CONF_SCRATCH_IN_JOB, true) < 0)
+		return RUN_EXIT_FAILED;
+	/* The processes of a family have more than the job's CPUs. */
+	if (opts.queue && !opts.spread)
+		queue_size_thread_pools(opts.queue);
 	warn_of_command(&opts, argv);
 	if (opts.no_tether && !opts.home && !opts.restore && mount_edges_matter(opts.argv))
 		keep_mount_edges(&opts);

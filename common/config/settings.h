@@ -21,6 +21,7 @@
 #define CONF_RUN "/run/mosix"
 #define CONF_STATE "/var/lib/mosix"
 #define CONF_SCRATCH CONF_STATE "/scratch"
+#define CONF_SCRATCH_IN_JOB "/run/scratch"
 #define CONF_CONTROL_SOCK CONF_RUN "/control.sock"
 #define CONF_GUEST_SOCK CONF_RUN "/guest.sock"
 #define CONF_MFS_SOCK CONF_RUN "/mfs.sock"

@@ -542,11 +542,11 @@ static int settle_on_node(struct container *c, const struct container_trees *t, 
 
 static int add_scratch(struct container *c, const char *source, struct err *e)
 {
-	const int r = mkdir_p(CONTAINER_DIR "/ext" CONTAINER_SCRATCH, 0755);
+	const int r = mkdir_p(CONTAINER_DIR "/ext" CONF_SCRATCH_IN_JOB, 0755);
 
 	if (r < 0)
-		return err_sys(e, r, "cannot create " CONTAINER_SCRATCH " for the job");
-	return build_bind(c, "scratch", source, CONTAINER_SCRATCH, false, e);
+		return err_sys(e, r, "cannot create " CONF_SCRATCH_IN_JOB " for the job");
+	return build_bind(c, "scratch", source, CONF_SCRATCH_IN_JOB, false, e);
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)

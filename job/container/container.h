@@ -78,7 +78,6 @@ struct container_start {
 	void *mounts_arg;
 };
 
-#define CONTAINER_SCRATCH "/run/scratch"
 #define CONTAINER_TTY ENTRY_TTY
 /* The gid of terminals on every distribution. It is a number because names differ between nodes. */
 #define CONTAINER_TTY_GROUP 5
@@ -118,7 +117,7 @@ struct container_trees {
 	const char *resolver_path, *resolver;
 	bool has_node_devices; /* see node_devices.h */
 	const char *hosts;     /* the text of its /etc/hosts; or NULL for home's file */
-	const char *scratch;   /* this folder of the node becomes CONTAINER_SCRATCH; or NULL */
+	const char *scratch;   /* the node's folder for --scratch; or NULL */
 	bool bound_to_home;    /* the job gets this node's /dev, and shares as below */
 	bool shares_run;       /* it gets home's /run/lock and the /run/user directory of @uid */
 	uid_t uid;

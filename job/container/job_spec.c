@@ -11,10 +11,8 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/files/mount_point.h"
-#include "job/container/container.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/home_mounts.h"
 #include "policy/pid_blocks.h"
@@ -185,25 +183,6 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	return descriptor_spec_check(spec, NULL) < 0 ? -EINVAL : descriptor_spec_to_init(spec, s);
 }
 
-/* Only the job gets this TMPDIR. Its --on-end command shares its description, but has no folder. */
-static int use_scratch(char ***envp)
-{
-	size_t kept = 0;
-
-	for (char **v = *envp; *v; v++) {
-		if (strncmp(*v, "TMPDIR=", strlen("TMPDIR=")) == 0)
-			free(*v);
-		else
-			(*envp)[kept++] = *v;
-	}
-	(*envp)[kept] = NULL;
-	if (ARRAY_RESERVE(*envp, ARRAY_NO_CAPACITY, kept + 2) < 0)
-		return -ENOMEM;
-	(*envp)[kept + 1] = NULL;
-	(*envp)[kept] = strdup("TMPDIR=" CONTAINER_SCRATCH);
-	return (*envp)[kept] ? 0 : -ENOMEM;
-}
-
 int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e)
 {
 	struct init_spec s = {0};
@@ -214,8 +193,6 @@ int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct e
 		r = strings_from(spec->argv, spec->n_argv, &argv);
 	if (r >= 0)
 		r = strings_from(spec->envp, spec->n_envp, &envp);
-	if (r >= 0 && spec->scratch && spec->resident)
-		r = use_scratch(&envp);
 	if (r >= 0)
 		s.cwd = string_from(&spec->cwd);
 	if (r >= 0 && spec->has_output) {

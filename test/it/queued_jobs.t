@@ -20,6 +20,7 @@ variables() {
 	assert_eq "$(here xargs -a out)" "$job 1 30 1 1"
 	assert_match "$(here env MOSIX_JOB=x MOSIX_MEMORY_MIB=5 mosix-run -q sh -c "$show")" '^1\.[0-9]+ 1 none none$'
 	assert_match "$(here env OMP_NUM_THREADS=9 mosix-run -q --cpus 1 sh -c "$show")" ' 9$'
+	assert_match "$(here mosix-batch -q --cpus 1 <<<"$show")" ' 1 none 1$'
 }
 step "variables give a job its number, CPUs and memory" variables
 
