@@ -64,9 +64,11 @@ Options end at _PROGRAM_.
 *--resident*
 	Let the job belong to the node where it starts. It has its home's files, but that node's host
 	name, loopback and ports, and those of its devices that everybody may read and write. Like a
-	job with *-h*, it can use all system calls. It is never moved, saved or parked, and a drain
-	waits for its end. If home's _/etc/hosts_ leads home's name to a loopback address, the job
-	finds home's real address there. Excludes *--spread*, *--net* and the checkpoint options.
+	job with *-h*, it can use all system calls. It is never moved, saved or parked, and *drain*
+	and *expel* wait for its end. Nothing pulls it home either, so its locks on directories and its
+	shared mappings hold only on its node, as with *--lock*. If home's _/etc/hosts_, a file of at
+	most 256 KiB, leads home's name to a loopback address, the job finds home's real address there.
+	Excludes *--spread*, *--net* and the checkpoint options.
 
 *--scratch*
 	Give the job an empty folder on the disk of its node, and set *TMPDIR* to it. Its path in the

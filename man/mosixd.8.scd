@@ -49,7 +49,8 @@ no job can start or move on that node, and no job's end is reported.
 When a node reboots or loses power, its jobs end if they have a terminal or a waiting *mosix-run*.
 Its detached jobs (*mosix-run -d*) survive if they run on other nodes. They block as soon as they
 need the node's files, and continue with their files still open when it returns. Running *mosixctl
-drain* before a reboot therefore saves all detached jobs, and lists the other jobs that would end.
+drain* before a reboot therefore saves all detached jobs, and lists the other jobs that would end. It
+waits for the end of resident jobs that run on the node itself.
 
 If the home has lost power, those jobs may have lost their last writes (*mosix-consistency*(7)). A
 job's next *fsync*(2) on each file or directory that it had changed then fails with EIO, unless the

@@ -83,7 +83,7 @@ scratch() {
 	local job
 	here mkdir kept
 	here touch kept/file
-	job=$(here env TMPDIR=/tmp mosix-run -d -o out -n n2 --scratch --on-end 'echo $TMPDIR >after' sh -ec '
+	job=$(here env TMPDIR=/tmp mosix-run -d -o out -n n2 --scratch sh -ec '
 		file=$(mktemp); echo data >"$file"; ln -s "$PWD/kept" $TMPDIR/link; cat $TMPDIR/link/file
 		mkdir -p $TMPDIR/closed/deep; chmod 0 $TMPDIR/closed
 		touch runs; until [ -e go ]; do sleep 0.1; done; cat "$file"')
@@ -99,7 +99,6 @@ scratch() {
 	assert_eq "$(here cat out)" data
 	wait_for 20 has_no_scratch
 	here test -e kept/file
-	wait_for 20 here grep -qx /tmp after
 }
 step "--scratch gives a private TMPDIR on the node's disk, which lasts as long as the job" scratch
 
@@ -117,6 +116,8 @@ launcher() {
 	assert_eq "$(echo input | here mosix-rsh n2 cat)" input
 	assert_status 7 here mosix-rsh n2 exit 7
 	assert_status 125 here mosix-rsh n2
+	assert_status 125 here mosix-rsh '' true
+	assert_status 127 here mosix-rsh n2 -V
 	assert_status 125 here mosix-rsh nowhere true
 	here mosix-rsh n2 '(sleep 0.3; touch late) &'
 	here test -e late

@@ -81,8 +81,9 @@ int job_choice_filter_named(const struct ctl *ctl, Mosix__Reply *ps)
 
 		r = ctl_parse_job(ctl->argv[i], &q);
 		if (!r && !ctl_find_job(ps, &q))
-			r = ctl_error("job %s is not in this list; try --cluster, --all or %s",
-				      ctl->argv[i], ctl->ended ? "without --ended" : "--ended");
+			r = ctl_error(
+				"job %s is not in this list; try --cluster, --tree, --all or %s",
+				ctl->argv[i], ctl->ended ? "without --ended" : "--ended");
 	}
 	if (r)
 		return r;
