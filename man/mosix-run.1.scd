@@ -70,6 +70,9 @@ Options end at _PROGRAM_.
 	most 256 KiB, leads home's name to a loopback address, the job finds home's real address there.
 	Excludes *--spread*, *--net* and the checkpoint options.
 
+	Apptainer needs this option for _/dev/fuse_. Rootless Podman does not work in any job, because
+	*newuidmap*(1) gains no rights there.
+
 *--scratch*
 	Give the job an empty folder on the disk of its node, and set *TMPDIR* to it. Its path in the
 	job is _/run/scratch_. It is deleted when the job or a try of it ends, so copy results out
