@@ -74,14 +74,18 @@ static int copy_folder(int top, const char *name, const char *dev)
 
 int node_devices_copy(const char *dev)
 {
-	_cleanup_dir_ DIR *top = NULL;
+	_cleanup_fd_ int top = open("/dev", O_PATH | O_DIRECTORY | O_CLOEXEC);
+	_cleanup_dir_ DIR *dir = NULL;
 	const struct dirent *e;
-	int r = fd_opendir(AT_FDCWD, "/dev", &top);
+	int r;
 
+	if (top < 0)
+		return -errno;
+	r = copy_devices(top, dev);
 	if (r == 0)
-		r = copy_devices(dirfd(top), dev);
-	while (r == 0 && (e = readdir(top)))
+		r = fd_opendir(top, ".", &dir);
+	while (r == 0 && (e = readdir(dir)))
 		if (e->d_type == DT_DIR && e->d_name[0] != '.')
-			r = copy_folder(dirfd(top), e->d_name, dev);
+			r = copy_folder(top, e->d_name, dev);
 	return r;
 }
