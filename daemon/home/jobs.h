@@ -61,6 +61,7 @@ struct job_pull {
 	int64_t declines_until_ms;
 	int64_t retries_at_ms;         /* meanwhile, for a call that waits */
 	int64_t listens_away_until_ms; /* home has had no room for a listener of the queue */
+	uint8_t lacks_room;            /* how often that has happened */
 	int64_t spreads_from_ms;       /* see pull_to_spread() */
 	uint8_t spreads;
 	struct time_budget searches; /* for the servers that it asks for */

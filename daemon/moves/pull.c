@@ -98,7 +98,9 @@ void pull_ended(struct job *j, bool moved, const char *why)
 			return;
 		/* The job can move, so its other calls must still bring it home. */
 		if (why && pull_needs_room(j) && strstr(why, PULL_NO_ROOM)) {
-			j->pull.listens_away_until_ms = clock_ms() + DECLINE_MS;
+			j->pull.listens_away_until_ms =
+				clock_ms() + (DECLINE_MS << j->pull.lacks_room);
+			j->pull.lacks_room = MIN(j->pull.lacks_room + 1, DOUBLINGS);
 			warn_of_staying(j, why);
 			return;
 		}
