@@ -42,6 +42,7 @@ BuildRequires:  fuse3-devel
 
 # Jobs start without criu, and "mosixctl check" names one that is too old.
 Recommends:     criu
+Requires:       findutils
 Requires:       fuse3
 Requires:       systemd >= 252
 Requires:       tar

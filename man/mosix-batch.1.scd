@@ -103,7 +103,7 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 	As in *mosix-run*(1), for each job.
 
 *--cpus* _N_, *--priority* _N_, *--after* _JOBS_
-	Likewise. These need *--queue* or *--detach*.
+	Likewise, also for *OMP_NUM_THREADS*. These need *--queue* or *--detach*.
 
 *-?*, *--help*, *--usage*
 	Print a short help text.

@@ -200,9 +200,11 @@ _/var/lib/mosix/parked/_
 	The images of this node's parked jobs. It must lie on a disk, and the nodes that run those jobs
 	must be allowed to write it (*mosix-exports*(5)). The daemon removes the images itself.
 
-_/var/lib/mosix/scratch/_
-	The folders of jobs with *mosix-run --scratch*. Only the users' quotas limit them, so consider
-	mounting a disk of its own here. The daemon has them deleted when their jobs have ended.
+_/var/spool/mosix/mosix-scratch/_
+	The folders of jobs with *mosix-run --scratch*, which the daemon deletes when the jobs have
+	ended. Only the users' quotas limit them, so consider mounting another disk at
+	_/var/spool/mosix_; the daemon leaves its other files alone. A home that *mosix-exports*(5)
+	restrict gets no such folder.
 
 _/var/lib/mosix/checkpoint.key_
 	The key for checkpoints. *Back up this file*: without it, you can restore only checkpoints

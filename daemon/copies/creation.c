@@ -264,6 +264,11 @@ static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 	if (!lists)
 		return err_sys(e, -ENOMEM, "Cannot start a guest process");
 	if (spec->scratch && spec->resident) {
+		if (is_restricted_home(c->d, home))
+			return err_set(e, -EACCES,
+				       "The exports of %s restrict the job's home, so it gets no "
+				       "scratch folder there",
+				       node_title(c->d, c->d->config.self));
 		r = scratch_create(c, spec, scratch, e);
 		if (r < 0)
 			return r;

@@ -24,6 +24,7 @@
 #include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
+#include "daemon/copies/scratch.h"
 #include "daemon/copies/stray_datagrams.h"
 
 #define SWEEP_SECONDS 0.02
@@ -101,6 +102,7 @@ static void copy_swept(struct copy *c)
 	Mosix__GuestExited *x;
 
 	PUBLISH(c->d, guest_died, c);
+	scratch_discard(c);
 	if (c->discarded) {
 		log_debug("Copy %s has left", copy_title(c));
 		copy_free(c);

@@ -30,6 +30,18 @@ static struct {
 	bool is_behind; /* it may have missed a folder */
 } remover = {.process = PROCESS_NULL};
 
+/* The administrator may have mounted a disk there that has other files, and that users can write.
+ */
+static bool is_ours(void)
+{
+	struct stat disk, st;
+
+	return lstat(CONF_SCRATCH_DISK, &disk) == 0 && disk.st_uid == 0 &&
+	       (!(disk.st_mode & (S_IWGRP | S_IWOTH)) || disk.st_mode & S_ISVTX) &&
+	       lstat(CONF_SCRATCH, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid == 0 &&
+	       !(st.st_mode & (S_IRWXG | S_IRWXO));
+}
+
 static void start_remover(struct mosixd *d);
 
 static void on_remover_ended(struct ev_loop *loop, struct ev_io *w, int revents)
@@ -74,18 +86,23 @@ static bool move_away(const char *name)
 
 void scratch_discard(const struct copy *c)
 {
-	if (move_away(copy_title(c)))
+	if (is_ours() && move_away(copy_title(c)))
 		start_remover(c->d);
 }
 
 int scratch_create(const struct copy *c, const Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
 		   struct err *e)
 {
-	int r = mkdir_p(GONE, 0700);
+	int r = mkdir_p(CONF_SCRATCH_DISK, 0755);
 
-	/* The administrator may have mounted a disk there. */
-	if (r == 0 && chmod(CONF_SCRATCH, 0700) < 0)
-		r = -errno;
+	if (r == 0)
+		r = mkdir_p(CONF_SCRATCH, 0700);
+	if (r == 0 && !is_ours())
+		return err_set(e, -EPERM,
+			       CONF_SCRATCH
+			       " must be a folder that only root can enter or replace");
+	if (r == 0)
+		r = mkdir_p(GONE, 0700);
 	scratch_discard(c);
 	snprintf(ret, SCRATCH_PATH_MAX, CONF_SCRATCH "/%s", copy_title(c));
 	if (r == 0 && (mkdir(ret, 0700) < 0 || chown(ret, spec->uid, spec->gid) < 0))
@@ -112,7 +129,7 @@ void scratch_sweep(struct mosixd *d)
 	_cleanup_dir_ DIR *dir = NULL;
 	const struct dirent *e;
 
-	if (access(GONE, F_OK) < 0 || fd_opendir(AT_FDCWD, CONF_SCRATCH, &dir) < 0)
+	if (!is_ours() || fd_opendir(AT_FDCWD, CONF_SCRATCH, &dir) < 0)
 		return;
 	while ((e = readdir(dir)))
 		if (is_left_over(d, e->d_name))

@@ -10,6 +10,7 @@ home=n1
 here() { lab sh -u "$user" "$home" sh -c 'mkdir -p queue && cd queue && exec "$@"' sh "$@"; }
 submit() { here mosix-run -q -d "$@"; }
 state_is() { [[ $(here mosixctl ps -o job,state | awk -v job="$1" '$1 "" == job { print $2 }') = "$2" ]]; }
+node_of() { here mosixctl ps -o node "$1" | tail -n +2; }
 ends_with() { assert_status "$1" here timeout "${WAIT:-150}" mosixctl wait -q "${@:2}"; }
 explains() { assert_match "$(here mosixctl explain "$1")" "$2"; }
 node_number() { lab sh n1 mosixctl nodes --json | awk -v field="\"$1\":" '$1 == field && !seen++ { sub(/,/, ""); print $2 }'; }
@@ -37,6 +38,10 @@ afresh() {
 	done
 }
 on_exit afresh
+afresh_and() {
+	afresh
+	"$1"
+}
 
 # crash NODE: kills its mosixd, and waits for the next one
 crash() {

@@ -10,10 +10,6 @@ lab_need 4
 needs_fail_points
 
 step() { try "$1" afresh_and "$2"; }
-afresh_and() {
-	afresh
-	"$1"
-}
 
 detached() {
 	local job

@@ -7,11 +7,6 @@ lab_need 2
 . "$test_dir/queue.sh"
 
 step() { try "$1" afresh_and "$2"; }
-afresh_and() {
-	afresh
-	"$1"
-}
-node_of() { here mosixctl ps -o node "$1" | tail -n +2; }
 
 variables() {
 	local job show='echo "$MOSIX_JOB $MOSIX_CPUS ${MOSIX_MEMORY_MIB-none} ${OMP_NUM_THREADS-none}"'

@@ -8,11 +8,6 @@ lab_need 2
 needs_fail_points
 
 step() { try "$1" afresh_and "$2"; }
-afresh_and() {
-	afresh
-	"$1"
-}
-node_of() { here mosixctl ps -o node "$1" | tail -n +2; }
 
 names() {
 	here touch mark
@@ -77,7 +72,7 @@ stays() {
 }
 step "it is not moved, saved or parked, and a drain waits for it and says so" stays
 
-scratch=/var/lib/mosix/scratch
+scratch=/var/spool/mosix/mosix-scratch
 has_no_scratch() { [ -z "$(lab sh n2 find $scratch -mindepth 1 ! -path $scratch/gone)" ]; }
 scratch() {
 	local job
@@ -91,7 +86,7 @@ scratch() {
 	assert_eq "$(lab sh n2 sh -c "cat $scratch/$job.*/tmp.*")" data
 	user=bob home=n2 fails here ls $scratch
 	assert_eq "$(here mosix-run -n n2 --scratch sh -c 'ls -A $TMPDIR')" ""
-	lab sh n2 mkdir -p $scratch/1.999999.1/left
+	lab sh n2 mkdir -p $scratch/1.999999.1/left $scratch/../1.999999.1
 	crash n2
 	wait_for 20 lab sh n2 test ! -e $scratch/1.999999.1
 	here touch go
@@ -99,8 +94,22 @@ scratch() {
 	assert_eq "$(here cat out)" data
 	wait_for 20 has_no_scratch
 	here test -e kept/file
+	lab sh n2 rmdir $scratch/../1.999999.1
 }
 step "--scratch gives a private TMPDIR on the node's disk, which lasts as long as the job" scratch
+
+on_exit "lab sh n2 sh -c 'rm -rf /etc/mosix/exports $scratch; systemctl reload mosixd'"
+no_scratch() { assert_match "$(fails here mosix-run -n n2 --scratch true 2>&1)" "$1"; }
+foreign_scratch() {
+	lab sh n2 sh -c "mkdir -p $scratch/1.999999.1; chown alice $scratch"
+	crash n2
+	wait_for 20 no_scratch "only root can enter"
+	lab sh n2 test -e $scratch/1.999999.1
+	lab sh n2 sh -c "rm -r $scratch; echo '/srv all ro' >/etc/mosix/exports; systemctl reload mosixd"
+	wait_for 20 no_scratch "exports of n2"
+	lab sh n2 sh -c 'rm /etc/mosix/exports; systemctl reload mosixd'
+}
+step "there is no scratch in a user's folder, or for a home that the exports restrict" foreign_scratch
 
 refusals() {
 	local option
