@@ -126,9 +126,13 @@ static struct pid_block choose_block(struct pid_view v)
 	struct pid_block b;
 	bool is_crowded;
 
-	/* Other homes, and this one before its reboot, should not give out the same PIDs. */
+	/*
+	 * Other homes, and this one before its reboot, should not give out the same PIDs. The
+	 * margin ahead of home's own PIDs ends at a quarter, and would push a block that begins
+	 * there.
+	 */
 	if (!h->cursor)
-		h->cursor = (v.home_last + v.max / 4 + arc4random_uniform(v.max / 4)) % v.max;
+		h->cursor = (v.home_last + v.max / 3 + arc4random_uniform(v.max / 6)) % v.max;
 	v.last_process = last_process;
 	v.arg = &proc;
 	is_crowded = !pid_blocks_choose(h, &v, &b);
