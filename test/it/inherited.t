@@ -126,7 +126,7 @@ try "the user is told if a job and another process read one open file at once" s
 checkpoint() {
 	assert_eq "$(script <<-'SH'
 		mosix-run sh -c "read a <&3; $waits; read b <&3; echo \$a \$b >&4; echo end" 3< <(seq 5) 4> >(cat) &
-		await ready; save $! saved; mosixctl kill -KILL $!; wait $! 2>/dev/null || true
+		await ready; save $! saved; { mosixctl kill -KILL $!; wait $!; } 2>/dev/null || true
 		: >go
 		mosix-run -n n2 --restore saved 3< <(seq 5) 4>result; cat result
 		mosix-run --restore saved 3< <(seq 5)
@@ -157,7 +157,7 @@ try "or if that file was deleted" restored_output 'rm first; move $! n2' 1
 same_output() {
 	assert_eq "$(script <<-'SH'
 		mosix-run -n n1 sh -c "echo .... body; $waits; perl -e 'seek STDOUT, 0, 0 or die; print qw(head)'" >first &
-		await ready; save $! saved; mosixctl kill -KILL $!; wait $! 2>/dev/null || true
+		await ready; save $! saved; { mosixctl kill -KILL $!; wait $!; } 2>/dev/null || true
 		mosix-run -n n2 --restore saved --same-output >second &
 		move $! n1; : >go; wait $!; cat first second
 	SH

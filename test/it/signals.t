@@ -172,7 +172,7 @@ while True: open(\"tick\", \"a\").write(\"x\"); time.sleep(0.002)" </dev/null >/
 			mosixctl kill -STOP $!; mosixctl kill -CONT $!
 			is_stopped 0.05 && is_stopped 2 && echo stopped && break
 		done
-		mosixctl kill -KILL $!; wait $! 2>/dev/null; rm -r "$PWD"')" ""
+		{ mosixctl kill -KILL $!; wait $!; } 2>/dev/null; rm -r "$PWD"')" ""
 }
 ! campaign || try "a SIGCONT just after a SIGSTOP is not lost" quick_turns
 

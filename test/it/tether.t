@@ -436,7 +436,7 @@ restored() {
 		serve TCP4-LISTEN:7111,reuseaddr 'echo home'; server=$!
 		for where in -h '-n n2'; do
 			$job $where sh -c "$waits; kill -0 $server && socat -u TCP4:localhost:7111 -" &
-			await ready; $alice mosixctl checkpoint $! saved >/dev/null; $alice mosixctl kill -KILL $!; wait $! 2>/dev/null || true
+			await ready; $alice mosixctl checkpoint $! saved >/dev/null; { $alice mosixctl kill -KILL $!; wait $!; } 2>/dev/null || true
 			: >go; $job $where --restore saved; rm ready go saved
 		done
 	SH
