@@ -71,6 +71,8 @@ logs() {
 	assert_eq "$(here mosixctl logs "$job" | xargs)" "one two"
 	assert_eq "$(lab sh n1 mosixctl logs "$job" | xargs)" "one two"
 	user=bob fails here mosixctl logs "$job"
+	here ln -sf /dev/zero "mosix-$job.out"
+	assert_match "$(fails here mosixctl logs "$job" 2>&1)" "no regular file"
 	here ln -sf /etc/shadow "mosix-$job.out"
 	assert_match "$(fails lab sh n1 mosixctl logs "$job" 2>&1)" "Permission denied"
 }

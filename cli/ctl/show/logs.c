@@ -40,14 +40,25 @@ static int become(uid_t uid)
 	return 0;
 }
 
+/* Opening a named pipe would wake the job, which would then die of SIGPIPE. */
+static int open_regular(const char *path)
+{
+	_cleanup_fd_ int found = open(path, O_PATH | O_CLOEXEC);
+	struct stat st;
+
+	if (found < 0 || fstat(found, &st) < 0)
+		return -errno;
+	return S_ISREG(st.st_mode) ? fd_reopen(found, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -ESPIPE;
+}
+
 /* The user chooses where the path leads, so root must not follow it. */
 static int open_output(const Mosix__JobOutput *o)
 {
 	const bool is_foreign = getuid() == 0 && o->uid != 0;
 	int fd = is_foreign ? become(o->uid) : 0;
 
-	if (fd == 0 && (fd = open(o->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)) < 0)
-		fd = -errno;
+	if (fd == 0)
+		fd = open_regular(o->path);
 	if (is_foreign && seteuid(0) < 0)
 		_exit(CTL_FAILED);
 	return fd;
@@ -61,10 +72,10 @@ static int print_rest(const Mosix__JobOutput *o, struct position *at, struct err
 	struct stat st;
 	ssize_t n;
 
+	if (fd == -ESPIPE)
+		return err_set(e, -EINVAL, "the job's output %s is no regular file", o->path);
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return err_sys(e, fd < 0 ? fd : -errno, "cannot read the job's output %s", o->path);
-	if (!S_ISREG(st.st_mode))
-		return err_set(e, -EINVAL, "the job's output %s is no regular file", o->path);
 	if (st.st_dev != at->dev || st.st_ino != at->inode || st.st_size < at->offset)
 		*at = (struct position){st.st_dev, st.st_ino, 0};
 	while ((n = pread(fd, buffer, sizeof(buffer), at->offset)) > 0) {
@@ -106,7 +117,7 @@ static bool is_passing(int error)
 	       error == -ENOENT || error == -ECONNREFUSED;
 }
 
-/* While it follows, it outlasts a restart of mosixd and a broken link. */
+/* --follow outlasts a restart of mosixd and a broken link. */
 static int look_again(struct ctl *ctl, const Mosix__Request *q, struct position *at, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
