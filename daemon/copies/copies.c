@@ -70,6 +70,22 @@ const char *copy_title(const struct copy *c)
 	return text;
 }
 
+bool copy_parse_title(const char *text, uint64_t *ret_job, uint32_t *ret_gen)
+{
+	uint32_t home, seq;
+	char end;
+
+	if (sscanf(text, "%" SCNu32 ".%" SCNu32 ".%" SCNu32 "%c", &home, &seq, ret_gen, &end) != 3)
+		return false;
+	*ret_job = jobid_make(home, seq);
+	return home && seq && *ret_gen;
+}
+
+bool copy_holds_room(const struct copy *c)
+{
+	return c->state != MOSIX__GUEST_STATE__GUEST_ENDED && !c->discarded;
+}
+
 void copy_set_state(struct copy *c, Mosix__GuestState state)
 {
 	assert(state != MOSIX__GUEST_STATE__GUEST_ENDED || c->exit_report);

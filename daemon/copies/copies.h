@@ -90,6 +90,7 @@ struct copy {
 	uint32_t uid;
 	struct need need;    /* as declared; known from the start, and after a restart */
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
+	bool has_scratch;    /* see scratch.h */
 	char name[64];
 	char command[256];
 	uint64_t start_time;      /* seconds since the epoch */
@@ -115,6 +116,8 @@ struct copy *copies_find(struct mosixd *d, uint64_t job, uint32_t gen);
 struct copy *copies_first(struct mosixd *d);
 unsigned int copies_count(struct mosixd *d);
 unsigned int copies_count_foreign(struct mosixd *d);
+/* True if the queue counts the CPUs and memory of @c as taken. */
+bool copy_holds_room(const struct copy *c);
 /* Returns the copy whose guest is @pid or whose cgroup contains @pid, or NULL. */
 struct copy *copies_find_pid(struct mosixd *d, pid_t pid);
 /* Starts a guest for a new copy. Returns 0, or a negative errno with @e set. */

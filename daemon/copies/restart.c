@@ -60,16 +60,15 @@ static void recover_record(void *arg, void *message)
 /* Recovers the copy of the cgroup @name. @uid is the user whose cgroup contains it, or 0. */
 static void recover_cgroup(struct mosixd *d, const char *name, uint32_t uid)
 {
-	uint32_t home, seq, gen;
 	struct copy *c;
-	char end;
+	uint64_t job;
+	uint32_t gen;
 
-	if (sscanf(name, "%" SCNu32 ".%" SCNu32 ".%" SCNu32 "%c", &home, &seq, &gen, &end) != 3 ||
-	    !home || !seq || !gen)
+	if (!copy_parse_title(name, &job, &gen))
 		return;
-	c = copies_find(d, jobid_make(home, seq), gen);
+	c = copies_find(d, job, gen);
 	if (!c) {
-		c = copy_add(d, jobid_make(home, seq), gen);
+		c = copy_add(d, job, gen);
 		if (!c)
 			return;
 		c->inherited = true;

@@ -16,7 +16,6 @@
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
-#include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
@@ -30,8 +29,7 @@ static struct {
 	bool is_behind; /* it may have missed a folder */
 } remover = {.process = PROCESS_NULL};
 
-/* The administrator may have mounted a disk there that has other files, and that users can write.
- */
+/* CONF_SCRATCH_DISK may be a disk that users can write, so a user might have made CONF_SCRATCH. */
 static bool is_ours(void)
 {
 	struct stat disk, st;
@@ -84,13 +82,14 @@ static bool move_away(const char *name)
 	return true;
 }
 
-void scratch_discard(const struct copy *c)
+void scratch_discard(struct copy *c)
 {
-	if (is_ours() && move_away(copy_title(c)))
+	if (c->has_scratch && is_ours() && move_away(copy_title(c)))
 		start_remover(c->d);
+	c->has_scratch = false;
 }
 
-int scratch_create(const struct copy *c, const Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
+int scratch_create(struct copy *c, const Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
 		   struct err *e)
 {
 	int r = mkdir_p(CONF_SCRATCH_DISK, 0755);
@@ -103,25 +102,28 @@ int scratch_create(const struct copy *c, const Mosix__JobSpec *spec, char ret[SC
 			       " must be a folder that only root can enter or replace");
 	if (r == 0)
 		r = mkdir_p(GONE, 0700);
-	scratch_discard(c);
+	if (r == 0 && move_away(copy_title(c)))
+		start_remover(c->d);
+	c->has_scratch = r == 0;
 	snprintf(ret, SCRATCH_PATH_MAX, CONF_SCRATCH "/%s", copy_title(c));
 	if (r == 0 && (mkdir(ret, 0700) < 0 || chown(ret, spec->uid, spec->gid) < 0))
 		r = -errno;
 	return r < 0 ? err_sys(e, r, "Cannot create %s", ret) : 0;
 }
 
-/* True if @name is the title of a copy that is gone. */
-static bool is_left_over(struct mosixd *d, const char *name)
+static void sweep_folder(struct mosixd *d, const char *name)
 {
-	char job[NAME_MAX + 1], *gen;
-	uint64_t id;
+	struct copy *c;
+	uint64_t job;
+	uint32_t gen;
 
-	snprintf(job, sizeof(job), "%s", name);
-	gen = strrchr(job, '.');
-	if (!gen)
-		return false;
-	*gen++ = '\0';
-	return jobid_parse(job, &id) == 0 && !copies_find(d, id, (uint32_t)strtoul(gen, NULL, 10));
+	if (!copy_parse_title(name, &job, &gen))
+		return;
+	c = copies_find(d, job, gen);
+	if (c)
+		c->has_scratch = true;
+	else
+		(void)move_away(name);
 }
 
 void scratch_sweep(struct mosixd *d)
@@ -132,7 +134,6 @@ void scratch_sweep(struct mosixd *d)
 	if (!is_ours() || fd_opendir(AT_FDCWD, CONF_SCRATCH, &dir) < 0)
 		return;
 	while ((e = readdir(dir)))
-		if (is_left_over(d, e->d_name))
-			(void)move_away(e->d_name);
+		sweep_folder(d, e->d_name);
 	start_remover(d);
 }

@@ -12,11 +12,11 @@
 #define SCRATCH_PATH_MAX 128
 
 /* Creates an empty folder for @c, and writes its path to @ret. */
-int scratch_create(const struct copy *c, const Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
+int scratch_create(struct copy *c, const Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
 		   struct err *e);
 /* Has the folder of @c deleted in the background, if it has one. */
-void scratch_discard(const struct copy *c);
-/* The same for what an earlier daemon has left. Call it when the table has all copies. */
+void scratch_discard(struct copy *c);
+/* Gives an earlier daemon's folders to their copies, or deletes them. It needs all copies. */
 void scratch_sweep(struct mosixd *d);
 
 #endif

@@ -44,11 +44,6 @@ static struct ev_timer decide;
 
 /* ------------------------------------------------------------------ the view */
 
-static bool is_holder(const struct copy *c)
-{
-	return c->state != MOSIX__GUEST_STATE__GUEST_ENDED && !c->discarded;
-}
-
 static struct holder describe_holder(const struct copy *c, bool moves_are_off)
 {
 	struct holder h = {.job = c->key.job, .need = c->need, .can_park = copy_may_be_parked(c)};
@@ -82,7 +77,7 @@ static int make_view(struct mosixd *d, struct room_view *ret)
 	    ARRAY_RESERVE(holders, holders_max, (size_t)copies_count(d) + 1) < 0)
 		return -ENOMEM;
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
-		if (is_holder(c))
+		if (copy_holds_room(c))
 			holders[count++] = describe_holder(c, cluster.off);
 	*ret = (struct room_view){.now_ms = cluster.now_ms,
 				  .self = cluster.self,
@@ -145,7 +140,7 @@ static void displace(struct mosixd *d, const struct room_action *a)
 {
 	struct copy *c = copies_first(d);
 
-	while (c && (c->key.job != a->holder || !is_holder(c)))
+	while (c && (c->key.job != a->holder || !copy_holds_room(c)))
 		c = c->hh.next;
 	if (c && a->kind == ROOM_PARK)
 		(void)park_request(c, a->grant.job);

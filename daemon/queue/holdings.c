@@ -47,7 +47,7 @@ void holdings_report(struct mosixd *d, const struct requester *who)
 	}
 	m.users = list;
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
-		if (c->state != MOSIX__GUEST_STATE__GUEST_ENDED && !c->discarded)
+		if (copy_holds_room(c))
 			add_copy(row_of(&m, rows, c->uid), c);
 	reply.holdings = &m;
 	request_answer(d, who, &reply);
