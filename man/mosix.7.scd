@@ -101,8 +101,8 @@ Each job runs in its own container.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret, Landlock, mseal and pkey_alloc. The same
-  applies to multipath TCP, core scheduling and CPUID faulting. Programs that have a fallback use it. A job that is bound to its home (*mosix-run -h*) can
-  use all of them.
+  applies to multipath TCP, core scheduling and CPUID faulting. Programs that have a fallback use it.
+  A job that never moves (*mosix-run -h* or *--resident*) can use all of them.
 
 # LIMITS
 

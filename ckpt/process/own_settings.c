@@ -102,7 +102,7 @@ static int read_amx_permission(struct injection *in, uint64_t room)
 	return r < 0 ? r : (int)(permitted >> TILE_DATA & 1);
 }
 
-/* Returns the value, or a negative errno. What this kernel lacks has its usual value. */
+/* Returns the value, or a negative errno. A setting that this kernel lacks counts as usual. */
 static long read_setting(struct injection *in, uint64_t room, const struct kind *k)
 {
 	const bool is_speculation = k->get == PR_GET_SPECULATION_CTRL;

@@ -18,7 +18,7 @@ struct own_setting {
 	uint32_t value; /* as the thread has read it */
 };
 
-/* What differs from Linux's defaults. */
+/* Lists the settings of a job that differ from Linux's defaults. */
 struct own_settings {
 	pid_t *amx_holders; /* PIDs in the job */
 	size_t amx_count;

@@ -18,7 +18,7 @@ struct namespace_owner {
 	uint64_t max_processes;
 };
 
-/* What namespace_owner_enter() has changed. */
+/* namespace_owner_enter() saves here the state that it changes. */
 struct former_self {
 	uid_t owner; /* 0: nothing */
 	struct rlimit processes;

@@ -156,7 +156,7 @@ static bool is_subordinate(uid_t id)
 	return false;
 }
 
-/* Whoever has the ID that owns a job's namespace could enter it, and become root there. */
+/* An account with the ID that owns a job's namespace could enter it, and become root there. */
 static bool is_owner_taken(uid_t uid)
 {
 	if (uid >= OWNER_UID_FIRST && uid < OWNER_UID_FIRST + OWNER_UID_COUNT)

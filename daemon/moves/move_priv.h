@@ -154,7 +154,7 @@ void automatic_move_refused(struct job *j, const struct requester *who, int erro
 /* pull.c */
 /* Handles the request of a job's tether. Returns -EPROTO if it is invalid. */
 int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m);
-/* True for a job of the queue that listens on a free port. Else all those would crowd home. */
+/* True if the pull is for a queued job that listens on a free port. Home must have room for it. */
 bool pull_needs_room(const struct job *j);
 /* Notes how a move for the tether has ended. */
 void pull_ended(struct job *j, bool moved, const char *why);

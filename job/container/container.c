@@ -528,7 +528,7 @@ static int share_shm(struct container *c, const struct container_trees *t, struc
 	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], false, e);
 }
 
-/* Gives a resident job what differs from other jobs. */
+/* Gives a resident job its node's devices, and its own /etc/hosts. */
 static int settle_on_node(struct container *c, const struct container_trees *t, struct err *e)
 {
 	int r = t->has_node_devices ? node_devices_copy(CONTAINER_DIR "/ext/dev") : 0;

@@ -23,7 +23,7 @@
 /* Gets the answer, or NULL if there is none. It may stop the inspector or ask it again. */
 typedef void inspector_done_fn(void *arg, void *answer);
 
-/* What an inspector may do besides what the job's user may. SECURITY.md has the capabilities. */
+/* An inspector has these rights besides those of the job's user; see SECURITY.md. */
 enum inspector_rights {
 	INSPECTOR_READS,         /* it may look at all processes and files */
 	INSPECTOR_MEASURES,      /* and at taskstats, and it is in the job's IPC namespace */

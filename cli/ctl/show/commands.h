@@ -19,10 +19,10 @@ int ctl_moves(struct ctl *ctl);
 int ctl_nproc(struct ctl *ctl);
 int ctl_show_holdings(struct ctl *ctl);
 int ctl_show_usage(struct ctl *ctl);
+int ctl_web(struct ctl *ctl);
 
 /* usage.c. Leaves *@ret alone if @n does not answer, and notes that. Returns an exit status. */
 int ctl_ask_usage(struct ctl *ctl, Mosix__UsageQuery *query, const Mosix__NodeRow *n,
 		  json_t *missing, Mosix__Reply **ret);
-int ctl_web(struct ctl *ctl);
 
 #endif

@@ -340,7 +340,7 @@ static void relay_unreachable_files(struct mosixd *d, Mosix__JobSpec *s)
 	}
 }
 
-/* The job's mount cannot follow a symbolic link. */
+/* Skips an /etc/hosts that is a symbolic link, because the guest cannot mount a copy on one. */
 static void set_hosts(const struct mosixd *d, Mosix__JobSpec *s)
 {
 	const struct in_addr address = d->config.own_node.addr;
