@@ -381,6 +381,7 @@ struct copy *copy_new(struct relay *r, const Mosix__RelayAttach *m)
 	ev_io_init(&c->device, on_device, -1, EV_READ);
 	ev_init(&c->timer, on_timer);
 	c->device.data = c->timer.data = c;
+	to->uid = m->uid;
 	LL_PREPEND2(to->local, c, older);
 	DL_APPEND(r->copies, c);
 	/* Make the links now, while nobody waits for them. */

@@ -25,12 +25,22 @@ static uint32_t job_in(struct pool pool, const struct in6_addr *a)
 	return pool_has_job(pool, address) ? address : 0;
 }
 
+/* Returns the user of the job that sends the packet, or else of the job that receives it. */
+static uint32_t find_user(const struct relay *r, const struct packet *p)
+{
+	const struct route *job = route_find(r, p->h.home, job_address_of(&p->ip.flow.remote));
+
+	if (!job || !job->uid)
+		job = route_find(r, p->h.home, p->h.to);
+	return job ? job->uid : 0;
+}
+
 void forward_to_node(struct relay *r, struct packet *p, uint32_t node)
 {
 	if (++p->h.hops > HOPS_MAX)
 		usage_add(r, &r->usage.dropped, 1);
 	else
-		link_send(r, node, FRAME_PACKET, &p->h, p->frame, p->len);
+		link_send_packet(r, node, p, find_user(r, p));
 }
 
 /* ------------------------------------------------------------------ at home */

@@ -13,6 +13,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/preamble.h"
+#include "relay/backlog.h"
 #include "relay/privileged.h"
 #include "relay/relay.h"
 
@@ -22,7 +23,6 @@
 #define SILENT_SECONDS 15 /* a link that is cut for this long is made anew */
 #define STRANGERS_MAX 256 /* accepted links that have not said who they are */
 #define BUFFER_KEPT (2u << 20)
-#define BACKLOG_MAX (16u << 20) /* bytes that may wait in a link before it drops packets */
 
 struct peer {
 	uint32_t node;
@@ -35,6 +35,7 @@ struct peer {
 struct link {
 	struct wire wire;
 	struct peer *peer; /* NULL until FRAME_HELLO has come */
+	struct backlog backlog;
 	struct ev_io connecting;
 	struct ev_timer deadline;
 	struct link *prev, *next;
@@ -221,11 +222,20 @@ void link_send(struct relay *r, uint32_t node, enum frame_type type, const struc
 	struct link *l = link_to(r, node);
 
 	frame_header_write(h, frame);
-	if (!l || (type == FRAME_PACKET && chan_queued(l->wire.chan) > BACKLOG_MAX) ||
-	    wire_send(&l->wire, (uint16_t)type, frame, len) < 0)
+	if (!l || wire_send(&l->wire, (uint16_t)type, frame, len) < 0)
 		usage_add(r, &r->usage.dropped, 1);
 	else
 		usage_add(r, &r->usage.sent, len);
+}
+
+void link_send_packet(struct relay *r, uint32_t node, struct packet *p, uint32_t uid)
+{
+	struct link *l = link_to(r, node);
+
+	if (l && backlog_admit(&l->backlog, chan_queued(l->wire.chan), uid, p->len))
+		link_send(r, node, FRAME_PACKET, &p->h, p->frame, p->len);
+	else
+		usage_add(r, &r->usage.dropped, 1);
 }
 
 void links_configure(struct relay *r, const Mosix__RelayConfig *m)

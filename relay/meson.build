@@ -3,8 +3,8 @@
 
 # Everything but main(), so that tests can link it.
 lib_relay = static_library('relay',
-  'busy_wait.c', 'closing_flows.c', 'copies.c', 'forward.c', 'frame.c', 'half_closed.c',
-  'links.c', 'local.c', 'name_service.c', 'privileged.c', 'routes.c', 'usage.c', 'wire.c',
+  'backlog.c', 'busy_wait.c', 'closing_flows.c', 'copies.c', 'forward.c', 'frame.c',
+  'half_closed.c', 'links.c', 'local.c', 'name_service.c', 'privileged.c', 'routes.c', 'usage.c', 'wire.c',
   include_directories: root_inc,
   dependencies: [dep_tls, dep_ev, dependency('threads')],
 )

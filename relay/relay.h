@@ -14,6 +14,7 @@
  * 	busy_wait.c      stays awake between packets that follow each other closely
  * 	local.c          the connections of the daemon and the guests
  * 	links.c          the connections to other relays
+ * 	backlog.c        divides a link's queue among the users
  * 	forward.c        chooses the next hop of each packet
  * 	half_closed.c    keeps half-closed connections in home's connection tracking
  * 	routes.c         where jobs run
@@ -96,6 +97,7 @@ struct copy {
 struct route {
 	uint64_t key;
 	uint32_t node;      /* 0: not known */
+	uint32_t uid;       /* of its user; known at its home and where it has a copy */
 	struct copy *local; /* the copies on this node, the newest first */
 	bool replica, ended;
 	double used;
@@ -165,6 +167,8 @@ bool link_is_up(struct relay *r, uint32_t node);
 /* Sends a frame, after writing @h into its first bytes. Drops it if there is no room or no way. */
 void link_send(struct relay *r, uint32_t node, enum frame_type type, const struct frame_header *h,
 	       uint8_t *frame, size_t len);
+/* The same for a packet, if the user @uid has room in the link's queue. */
+void link_send_packet(struct relay *r, uint32_t node, struct packet *p, uint32_t uid);
 
 /* forward.c */
 /* Opens the gateway device for the jobs in @pool. */

@@ -58,6 +58,7 @@ void route_update(struct relay *r, const Mosix__RelayRoute *m)
 		return;
 	}
 	to->node = m->node;
+	to->uid = m->uid;
 	to->replica = m->replica;
 	to->ended = false;
 }

@@ -20,13 +20,14 @@
 #include "daemon/base/acceptor.h"
 #include "daemon/base/watchers.h"
 
-#define CLIENTS_MAX 16
+#define CLIENTS_MAX 64
 #define REQUEST_MAX 4096
 #define TIMEOUT_SECONDS 5.0 /* lifetime of a connection */
 #define DROP_MAX 1048576    /* bytes discarded after the request */
 
 struct http_client {
 	struct metrics_http *server;
+	struct in_addr from;
 	struct ev_io io;
 	struct ev_timer deadline;
 	char request[REQUEST_MAX + 1]; /* NUL-terminated */
@@ -51,9 +52,7 @@ static void client_free(struct http_client *c)
 	ev_io_stop(c->server->loop, &c->io);
 	ev_timer_stop(c->server->loop, &c->deadline);
 	DL_DELETE(c->server->clients, c);
-	/* Resume accepting, now that a slot is free. */
-	if (c->server->count-- == CLIENTS_MAX)
-		ev_io_start(c->server->loop, &c->server->acceptor.io);
+	c->server->count--;
 	fd_close(c->io.fd);
 	free(c->answer);
 	free(c);
@@ -228,6 +227,25 @@ static void client_on_deadline(struct ev_loop *loop, struct ev_timer *t, int rev
 	client_free(t->data);
 }
 
+/* Returns the oldest connection of the address that has most. */
+static struct http_client *find_victim(const struct metrics_http *h)
+{
+	struct http_client *victim = NULL;
+	unsigned int most = 0;
+
+	for (struct http_client *c = h->clients; c; c = c->next) {
+		unsigned int count = 0;
+
+		for (const struct http_client *other = c; other; other = other->next)
+			count += other->from.s_addr == c->from.s_addr;
+		if (count > most) {
+			most = count;
+			victim = c;
+		}
+	}
+	return victim;
+}
+
 static void on_connection(void *arg, int fd, struct in_addr from)
 {
 	struct http_client *c = calloc(1, sizeof(*c));
@@ -238,12 +256,12 @@ static void on_connection(void *arg, int fd, struct in_addr from)
 		return;
 	}
 	c->server = h;
+	c->from = from;
 	reader_start(h->loop, &c->io, client_on_io, c, fd);
 	timer_start(h->loop, &c->deadline, client_on_deadline, c, TIMEOUT_SECONDS, 0.0);
 	DL_APPEND(h->clients, c);
-	/* Further clients wait in the listen backlog. The deadline ensures that a slot frees up. */
-	if (++h->count == CLIENTS_MAX)
-		ev_io_stop(h->loop, &h->acceptor.io);
+	if (++h->count > CLIENTS_MAX)
+		client_free(find_victim(h));
 }
 
 struct metrics_http *metrics_http_new(struct ev_loop *loop, int listener,

@@ -27,7 +27,8 @@ static Mosix__RelayRoute make_route(struct job *j, uint32_t node)
 {
 	Mosix__RelayRoute m = MOSIX__RELAY_ROUTE__INIT;
 
-	m.has_address = m.has_node = m.has_replica = true;
+	m.has_address = m.has_node = m.has_replica = m.has_uid = true;
+	m.uid = j->spec->uid;
 	m.address = j->spec->network->address;
 	m.node = j->network.routed_to = node;
 	m.replica = j->spec->network->service != 0;

@@ -15,6 +15,7 @@ has_threads() { [ "$(server_threads)" -ge "$1" ]; }
 
 clean() {
 	lab net n2 heal
+	lab sh n2 rm -f /run/mosix-fail/copies.max
 	end_jobs_of alice
 	end_jobs_of bob
 	lab sh n1 sh -c 'rm -rf ~alice/shares ~bob/shares; prlimit -p $(pgrep -ox mosix-mfsd) --nofile=$(($0)):' "$files_max"
@@ -169,6 +170,64 @@ client_tables() {
 	lab sh n2 rm /run/mosix-fail/mfs.user-share
 }
 step "the tables of locks and files in mosix-mfs; her share is free again afterwards" client_tables
+
+large_writes() {
+	local job
+	needs_fail_points
+	program alice writes.py <<-'PY'
+		import os, threading, time
+		def write(f):
+		    try: os.write(f, bytes(1 << 20))
+		    except OSError as e: print(e.strerror, flush=True)
+		files = [os.open(f"f{i}", os.O_WRONLY | os.O_CREAT | os.O_SYNC) for i in range(40)]
+		print("open", flush=True)
+		while not os.path.exists("go"): time.sleep(0.02)
+		for f in files: threading.Thread(target=write, args=(f,)).start()
+	PY
+	job=$(alice 'mosix-run -d -n n2 --pipe-output -o out python3 writes.py')
+	wait_for 20 alice 'grep -q open out'
+	lab net n2 rate 40mbit
+	test_number mfs/user-share 20 n2
+	alice ': >go'
+	wait_for 20 alice 'grep -q "Cannot allocate memory" out'
+	bob 'mosix-run -n n2 dd if=/dev/zero of=big bs=1M count=1 oflag=sync status=none'
+	lab net n2 heal
+	lab sh n2 rm /run/mosix-fail/mfs.user-share
+	alice "mosixctl wait $job"
+}
+step "large writes that wait for the link" large_writes
+
+# After the rename, only the server's descriptor leads to bob's directory.
+files_without_handles() {
+	local job
+	needs_fail_points
+	on_exit 'lab sh n1 sh -c "umount -l /srv/pins; rm -f /run/mosix-fail/mfsd.pins" 2>/dev/null'
+	lab sh n1 sh -c 'mkdir -p /srv/pins; mount -t ramfs -o mode=1777 none /srv/pins'
+	test_number mfsd/pins 200 n1
+	program bob stay.py <<-'PY'
+		import os, time
+		os.mkdir("/srv/pins/old")
+		directory = os.open("/srv/pins/old", os.O_PATH)
+		open("ready", "w").close()
+		while not os.path.exists("go"): time.sleep(0.02)
+		os.mkdir("made", dir_fd=directory)
+	PY
+	job=$(bob 'mosix-run -d -n n2 python3 stay.py')
+	wait_for 10 bob 'test -e ready'
+	bob 'mv /srv/pins/old /srv/pins/new'
+	alice 'cd /srv/pins; mosix-run -n n2 sh -c "mkdir \$(seq 500)"'
+	bob ": >go; mosixctl wait $job; test -d /srv/pins/new/made"
+	lab sh n1 sh -c 'umount -l /srv/pins; rm /run/mosix-fail/mfsd.pins'
+}
+step "many files on a file system without handles" files_without_handles
+
+last_copies() {
+	needs_fail_points
+	test_number copies/max 16 n2
+	assert_match "$(alice 'while mosix-run -d -n n2 sleep 1000; do :; done' 2>&1)" 'keeps its last places'
+	bob_works
+}
+step "the last places for jobs on a node" last_copies
 
 # All labs share the kernel's counts, so these steps need a user whom no other test has.
 carol() { lab sh -u carol n1 bash -eo pipefail -c "cd shares; $1"; }

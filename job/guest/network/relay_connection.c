@@ -54,7 +54,8 @@ static int send_state(struct relay_connection *c)
 	int r;
 
 	m.has_serial = m.has_job = m.has_gen = m.has_address = m.has_prefix = true;
-	m.has_state = m.has_other = true;
+	m.has_state = m.has_other = m.has_uid = true;
+	m.uid = c->copy->spec->uid;
 	m.serial = ++c->serial;
 	m.job = c->copy->job;
 	m.gen = c->copy->gen;

@@ -9,8 +9,8 @@
 #include "common/scope_lock.h"
 #include "common/user_count.h"
 
-#define FILES_MAX (1u << 19)
-#define LOCKS_MAX (1u << 17)
+static const unsigned int shares[SHARE_KINDS] = {
+	[SHARE_OF_FILES] = 1u << 19, [SHARE_OF_LOCKS] = 1u << 17, [SHARE_OF_WRITES] = 4096};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* no other is taken while it is held */
 static struct user_count *counts[SHARE_KINDS];
@@ -29,8 +29,7 @@ void share_remove(enum share_kind kind, uid_t uid)
 
 bool share_is_used_up(enum share_kind kind, uid_t uid, unsigned int times)
 {
-	const unsigned int share =
-		TEST_NUMBER("mfs/user-share", kind == SHARE_OF_FILES ? FILES_MAX : LOCKS_MAX);
+	const unsigned int share = TEST_NUMBER("mfs/user-share", shares[kind]);
 
 	LOCK_SCOPE(&lock);
 	return uid && user_count_get(counts[kind], uid) >= times * share;

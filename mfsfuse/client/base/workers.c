@@ -3,15 +3,29 @@
 #include "mfsfuse/client/base/workers.h"
 
 #include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
 #include <utlist.h>
 
 #include "common/clock.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/wire/start_thread.h"
+
 #define IDLE_SECONDS 10
 
+/* These are never freed, because their threads end in their own time. */
+struct thread_pool {
+	uid_t uid;
+	struct thread_pool *next;
+	pthread_mutex_t lock; /* protects the rest */
+	pthread_cond_t cond;
+	struct task *tasks;
+	unsigned int waiting; /* tasks that no thread has taken */
+	unsigned int threads, idle;
+};
+
 /* Waits for a task. Returns NULL after IDLE_SECONDS without one. */
-static struct task *take_task(struct workers *w)
+static struct task *take_task(struct thread_pool *w)
 {
 	const struct timespec end = clock_deadline(IDLE_SECONDS * 1000);
 	struct task *t;
@@ -31,7 +45,7 @@ static struct task *take_task(struct workers *w)
 
 static void *worker_thread(void *arg)
 {
-	struct workers *w = arg;
+	struct thread_pool *w = arg;
 	struct task *t;
 
 	pthread_mutex_lock(&w->lock);
@@ -45,14 +59,27 @@ static void *worker_thread(void *arg)
 	return NULL;
 }
 
-void workers_init(struct workers *w)
+static struct thread_pool *get_pool(struct workers *all, uid_t uid)
 {
-	pthread_mutex_init(&w->lock, NULL);
-	pthread_cond_init(&w->cond, NULL);
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* takes no other */
+	static struct thread_pool last_resort = {.lock = PTHREAD_MUTEX_INITIALIZER,
+						 .cond = PTHREAD_COND_INITIALIZER};
+	struct thread_pool *w;
+
+	LOCK_SCOPE(&lock);
+	LL_SEARCH_SCALAR(all->pools, w, uid, uid);
+	if (!w && (w = calloc(1, sizeof(*w)))) {
+		w->uid = uid;
+		pthread_mutex_init(&w->lock, NULL);
+		pthread_cond_init(&w->cond, NULL);
+		LL_PREPEND(all->pools, w);
+	}
+	return w ? w : &last_resort;
 }
 
-int workers_add(struct workers *w, struct task *t, unsigned int threads_max)
+int workers_add(struct workers *all, uid_t uid, struct task *t, unsigned int threads_max)
 {
+	struct thread_pool *w = get_pool(all, uid);
 	int r = 0;
 
 	LOCK_SCOPE(&w->lock);

@@ -77,7 +77,7 @@ static void expire_later(struct inode *dir, const char *name)
 	inode_ref(dir);
 	*e = (struct late_expiry){.task.run = run_expiry, .dir = dir};
 	strlcpy(e->name, name, sizeof(e->name));
-	peer_work(dir->peer, TASK_DELEG, &e->task);
+	peer_work(dir->peer, TASK_DELEG, inode_user(dir), &e->task);
 }
 
 void deleg_expire_created(struct inode *dir, const char *name)

@@ -37,10 +37,10 @@ static bool is_pinned(const struct inode *i)
 static int look_up(const struct inode *i, const struct inode *dir, const char *name, lookup_fn *fn,
 		   void *data, struct mfs_attr *ret)
 {
-	const uint32_t finder = i->rec->finder;
+	const uid_t finder = inode_user(i);
 	const int r = fn(data, dir, name, 0, ret);
 
-	return r == -EACCES && finder > 1 ? fn(data, dir, name, finder - 1, ret) : r;
+	return r == -EACCES && finder ? fn(data, dir, name, finder, ret) : r;
 }
 
 static bool recover_by_name(struct inode *i, lookup_fn *fn, void *data, unsigned int depth)
@@ -137,6 +137,6 @@ bool recover_take(struct call *c)
 		.inode2 = ref_or_null(c->inode2),
 	};
 	l->xid = call_park_again(c);
-	peer_work(l->peer, TASK_RECOVER, &l->t);
+	peer_work(l->peer, TASK_RECOVER, inode_user(l->inode), &l->t);
 	return true;
 }

@@ -14,6 +14,7 @@
 #include "common/fail_point.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/callers.h"
+#include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/base/watchdog_sleep.h"
 #include "mfsfuse/client/cache/cached_files.h"
 #include "mfsfuse/client/cache/cached_names.h"
@@ -37,6 +38,8 @@ void call_refuse(struct call *c, int err)
 
 void call_free(struct call *c)
 {
+	if (c->is_large_write)
+		share_remove(SHARE_OF_WRITES, c->h.uid);
 	file_unpinp(&c->pinned);
 	job_log_putp(&c->log);
 	inode_put(c->inode);

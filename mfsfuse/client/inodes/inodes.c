@@ -203,6 +203,13 @@ void inode_putp(struct inode **i)
 	inode_put(*i);
 }
 
+uid_t inode_user(const struct inode *i)
+{
+	const uint32_t finder = i && i->rec ? i->rec->finder : 0;
+
+	return finder ? finder - 1 : 0;
+}
+
 void inode_forget(fuse_ino_t id, uint64_t count)
 {
 	struct inode *i;

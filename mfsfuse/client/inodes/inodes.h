@@ -120,6 +120,8 @@ void inodes_forget_recalls(struct peer *p);
 void inodes_each_cached(struct peer *p, void (*fn)(struct inode *i));
 /* Calls @fn for each inode of @p, with the table's lock held. */
 void inodes_each(struct peer *p, void (*fn)(struct inode *i));
+/* Returns the user who has last found or opened the inode, or 0. @i may be NULL. */
+uid_t inode_user(const struct inode *i);
 void inode_forget(fuse_ino_t id, uint64_t count);
 /*
  * Returns a counted reference to the inode last found as @name in @parent; NULL if the kernel knows

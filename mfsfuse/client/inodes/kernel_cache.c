@@ -51,6 +51,6 @@ bool kernel_drop_pages_soon(const struct inode *i, enum task_kind kind, void (*d
 	if (!d)
 		return false;
 	*d = (struct page_drop){{.run = run_page_drop}, i->peer, i->id, done, arg};
-	peer_work(i->peer, kind, &d->task);
+	peer_work(i->peer, kind, inode_user(i), &d->task);
 	return true;
 }

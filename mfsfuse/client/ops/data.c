@@ -12,6 +12,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/scope_lock.h"
+#include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/cache/cached_reads.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
@@ -27,6 +28,9 @@
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
+
+/* A smaller write costs us little more than its thread costs the user. */
+#define LARGE_WRITE_BYTES (64u << 10)
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
 static bool uses_page_cache(const struct fuse_file_info *fi)
@@ -121,6 +125,15 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	c = call_new_file(req, MFS_OP_WRITE, fi, size);
 	if (!c)
 		return;
+	/* The kernel bounds its own write-back, whose refusal would lose data. */
+	if (size > LARGE_WRITE_BYTES && !fi->writepage) {
+		if (share_is_used_up(SHARE_OF_WRITES, c->h.uid, 1)) {
+			call_refuse(c, ENOMEM);
+			return;
+		}
+		c->is_large_write = true;
+		share_add(SHARE_OF_WRITES, c->h.uid);
+	}
 	if (uses_page_cache(fi) && !fi->writepage)
 		pages_take_written(c->inode, c->h.uid, (uint64_t)off, (const uint8_t *)buf, size);
 	if (!fi->writepage)

@@ -270,6 +270,6 @@ bool duplicate_reads_take(struct call *c)
 	if (!queued)
 		return false;
 	*queued = l;
-	peer_work(c->peer, TASK_DUPLICATES, &queued->task);
+	peer_work(c->peer, TASK_DUPLICATES, c->h.uid, &queued->task);
 	return true;
 }

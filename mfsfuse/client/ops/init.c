@@ -37,7 +37,8 @@ void client_init(void *data, struct fuse_conn_info *conn)
 	/* Passthrough lets us refuse mappings (cache/refused_mappings.h). */
 	if (fuse_set_feature_flag(conn, FUSE_CAP_PASSTHROUGH))
 		conn->max_backing_stack_depth = 1;
-	conn->max_background = 64;
+	/* Reading ahead stops at the threshold. The rest is room beside reads that hang. */
+	conn->max_background = 256;
 	conn->congestion_threshold = 48;
 	/* Do not round times: the server's file system does that. */
 	conn->time_gran = 1;

@@ -92,7 +92,7 @@ static void reply_doubtful(struct call *c, const struct mfs_attr *a)
 	inode_ref(c->inode);
 	*s = (struct delayed_stat){.task.run = finish_stat, .inode = c->inode, .attr = *a};
 	s->req = steal_ptr(c->req);
-	peer_work(c->peer, TASK_SIZES, &s->task);
+	peer_work(c->peer, TASK_SIZES, c->h.uid, &s->task);
 }
 
 void done_attr(struct call *c, struct result *r)

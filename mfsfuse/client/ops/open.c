@@ -138,7 +138,7 @@ static bool delay_for_size(struct call *c, uint64_t size)
 	*o = (struct delayed_open){.task.run = finish_open, .fi = c->fi, .size = size};
 	o->req = steal_ptr(c->req);
 	o->file = steal_ptr(c->file);
-	peer_work(c->peer, TASK_SIZES, &o->task);
+	peer_work(c->peer, TASK_SIZES, c->h.uid, &o->task);
 	return true;
 }
 

@@ -172,7 +172,7 @@ static bool defer_first_page(struct inode *i, uint64_t off, size_t len, struct c
 		.end = (len + PAGE - 1) / PAGE * PAGE,
 		.patch = patch,
 	};
-	peer_work(i->peer, TASK_FIRST_PAGES, &f->t);
+	peer_work(i->peer, TASK_FIRST_PAGES, inode_user(i), &f->t);
 	return true;
 }
 
@@ -222,7 +222,7 @@ static void add_drop(struct inode *i, struct page_drop *d)
 		DL_APPEND(i->next_drops, &d->t);
 	pthread_mutex_unlock(&lock);
 	if (now)
-		peer_work(i->peer, TASK_PAGES, &d->t);
+		peer_work(i->peer, TASK_PAGES, inode_user(i), &d->t);
 }
 
 static void begin_drop(struct inode *i)
@@ -244,7 +244,7 @@ static void end_drop(struct inode *i)
 	i->dropping_pages = next;
 	pthread_mutex_unlock(&lock);
 	if (next)
-		peer_work(i->peer, TASK_PAGES, next);
+		peer_work(i->peer, TASK_PAGES, inode_user(i), next);
 }
 
 /* When a notification returns, the kernel has written back the dirty pages in its range. */

@@ -73,7 +73,7 @@ static void queue_request(fuse_req_t req, fuse_ino_t ino, const struct lock_requ
 	q->req = req;
 	q->context = request_context();
 	q->inode = steal_ptr(i);
-	peer_work(q->inode->peer, TASK_LOCKS, &q->task);
+	peer_work(q->inode->peer, TASK_LOCKS, fuse_req_ctx(req)->uid, &q->task);
 }
 
 void sealed_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi, struct flock *lock)

@@ -90,7 +90,7 @@ void questions_take(struct peer *p, const struct mfs_hdr *h)
 		q->inode->writes_alone = false;
 		q->inode->shared_ms = (uint64_t)clock_ms();
 	}
-	peer_work(p, TASK_QUESTIONS, &q->task);
+	peer_work(p, TASK_QUESTIONS, inode_user(q->inode), &q->task);
 }
 
 void questions_catch_up(struct peer *p)

@@ -126,7 +126,7 @@ static bool queue_invalidation(struct inode *i, uint64_t what, const char *name,
 	inv->deleg_lost = lost;
 	if (name)
 		snprintf(inv->name, sizeof(inv->name), "%s", name);
-	peer_work(inv->peer, TASK_DELEG, &inv->t);
+	peer_work(inv->peer, TASK_DELEG, inode_user(i), &inv->t);
 	return true;
 }
 

@@ -145,7 +145,7 @@ static void done_work_in(struct call *c, struct result *r)
 	}
 	s->reply_len = r->in.len;
 	memcpy(s->reply, r->in.data, r->in.len);
-	peer_work(s->peer, TASK_QUESTIONS, &s->task);
+	peer_work(s->peer, TASK_QUESTIONS, 0, &s->task);
 }
 
 static bool is_connected(struct peer *p)

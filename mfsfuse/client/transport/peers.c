@@ -101,17 +101,17 @@ struct peer *peer_next(const struct peer *p)
 /* ------------------------------------------------------------------ threads */
 
 /*
- * For each peer. A page drop waits for the kernel's write requests, which the FUSE threads receive.
- * It cannot end until the first page is sent, so sending that has its own threads.
+ * For each peer and user. A page drop waits for the kernel's write requests, which the FUSE threads
+ * receive. It cannot end until the first page is sent, so sending that has its own threads.
  */
 static const unsigned int threads_max[TASK_KINDS] = {
 	[TASK_DELEG] = 12,    [TASK_PAGES] = 8,  [TASK_FIRST_PAGES] = 8, [TASK_RECOVER] = 1,
 	[TASK_QUESTIONS] = 4, [TASK_LOCKS] = 16, [TASK_DUPLICATES] = 8,  [TASK_SIZES] = 8,
 };
 
-void peer_work(struct peer *p, enum task_kind kind, struct task *t)
+void peer_work(struct peer *p, enum task_kind kind, uid_t uid, struct task *t)
 {
-	const int r = workers_add(&p->workers[kind], t, threads_max[kind]);
+	const int r = workers_add(&p->workers[kind], uid, t, threads_max[kind]);
 
 	if (r < 0)
 		log_err("cannot start a thread for node %u: %s", p->number, strerror(-r));
@@ -125,8 +125,6 @@ static struct peer *peer_new(uint32_t number)
 
 	if (!p)
 		return NULL;
-	for (int k = 0; k < TASK_KINDS; k++)
-		workers_init(&p->workers[k]);
 	p->number = number;
 	p->down_since = (uint64_t)clock_ms();
 	pthread_mutex_init(&p->lock, NULL);

@@ -7,6 +7,7 @@
 #define MOSIX_MFSFUSE_CLIENT_TRANSPORT_PEERS_H
 
 #include <netinet/in.h>
+#include <pthread.h>
 
 #include "mfsfuse/client/base/mounts.h"
 #include "mfsfuse/client/base/workers.h"
@@ -139,8 +140,8 @@ void peer_kick(struct peer *p);
 void peer_want(struct peer *p);
 /* Names the function that a peer's thread runs once the peer is wanted. Call it first. */
 void peers_on_first_use(void *(*thread)(void *peer));
-/* Queues the task for one of the peer's threads. */
-void peer_work(struct peer *p, enum task_kind kind, struct task *t);
+/* Queues the task for one of the threads that the peer has for @uid. */
+void peer_work(struct peer *p, enum task_kind kind, uid_t uid, struct task *t);
 /* Returns the peer with that node number, or NULL. Peers are never freed. */
 struct peer *peer_find(uint32_t number);
 /*

@@ -5,9 +5,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/fsuid.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
 #include "common/scope_lock.h"
@@ -26,8 +28,16 @@ struct pin_key {
 	uint64_t ino;
 };
 
-/* The session's lock protects its pins. */
+/* The session's lock protects its pins, and these. */
+struct pin_user {
+	uid_t uid;
+	unsigned int count;
+	struct pin *by_use; /* the pins that this user's requests have made, oldest first */
+	struct pin_user *next;
+};
+
 struct pin {
+	struct pin_user *user;
 	struct pin_key key;
 	int fd;
 	union nfs_handle *handle; /* as in struct pin_target */
@@ -45,7 +55,8 @@ static void pin_drop(struct session *s, struct pin *p)
 {
 	HASH_DEL(s->pins, p);
 	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each pin is in the list */
-	DL_DELETE(s->pins_by_use, p);
+	DL_DELETE(p->user->by_use, p);
+	p->user->count--;
 	close_later(p->fd);
 	free(p->handle);
 	free(p);
@@ -68,8 +79,8 @@ static struct pin *pin_find_key(struct session *s, const struct pin_key *key)
 
 	HASH_FIND(hh, s->pins, key, sizeof(*key), p);
 	if (p) {
-		DL_DELETE(s->pins_by_use, p);
-		DL_APPEND(s->pins_by_use, p);
+		DL_DELETE(p->user->by_use, p);
+		DL_APPEND(p->user->by_use, p);
 	}
 	return p;
 }
@@ -123,34 +134,60 @@ static bool pin_is_other_file(const struct pin *p, const struct pin_target *t)
 static unsigned int count_free_pins(void)
 {
 	const unsigned int used = atomic_load(&server.pins);
+	const unsigned int max = TEST_NUMBER("mfsd/pins", server.pins_max);
 
-	return used < server.pins_max ? server.pins_max - used : 0;
+	return used < max ? max - used : 0;
+}
+
+/* Returns the oldest idle pin of the user who has most, or NULL. */
+static struct pin *find_victim(const struct session *s)
+{
+	struct pin *victim = NULL, *p;
+
+	for (const struct pin_user *u = s->pin_users; u; u = u->next) {
+		if (victim && u->count <= victim->user->count)
+			continue;
+		DL_SEARCH_SCALAR(u->by_use, p, uses, 0);
+		victim = p ? p : victim;
+	}
+	return victim;
 }
 
 /*
- * Evicts the session's oldest pins until it has fewer than are still free, so that other sessions
- * always get some. The client looks the name up again when it needs an evicted pin.
+ * Evicts pins until the session has fewer than are still free, so that other sessions always get
+ * some. The client looks the name up again when it needs an evicted pin.
  */
 static bool pin_make_room(struct session *s)
 {
-	struct pin *p, *next;
+	struct pin *p;
 
-	DL_FOREACH_SAFE (s->pins_by_use, p, next) {
-		if (HASH_COUNT(s->pins) < count_free_pins())
-			return true;
-		if (!p->uses)
-			pin_drop(s, p);
-	}
+	while (HASH_COUNT(s->pins) >= count_free_pins() && (p = find_victim(s)))
+		pin_drop(s, p);
 	return count_free_pins() > 0;
+}
+
+/* Finds or adds the user for whom this thread acts. */
+static struct pin_user *get_user(struct session *s)
+{
+	const uid_t uid = (uid_t)setfsuid((uid_t)-1);
+	struct pin_user *u;
+
+	LL_SEARCH_SCALAR(s->pin_users, u, uid, uid);
+	if (!u && (u = calloc(1, sizeof(*u)))) {
+		u->uid = uid;
+		LL_PREPEND(s->pin_users, u);
+	}
+	return u;
 }
 
 static struct pin *pin_new(struct session *s, const struct pin_key *key, uint16_t generation,
 			   const struct pin_target *t)
 {
+	struct pin_user *user = get_user(s);
 	const int fd = t->fd;
 	struct pin *p;
 
-	if (!pin_make_room(s))
+	if (!user || !pin_make_room(s))
 		return NULL;
 	p = calloc(1, sizeof(*p));
 	if (!p)
@@ -173,7 +210,9 @@ static struct pin *pin_new(struct session *s, const struct pin_key *key, uint16_
 		free(p);
 		return NULL;
 	}
-	DL_APPEND(s->pins_by_use, p);
+	p->user = user;
+	user->count++;
+	DL_APPEND(user->by_use, p);
 	atomic_fetch_add(&server.pins, 1);
 	return p;
 }
@@ -303,7 +342,7 @@ void pin_forget(struct session *s, const struct mfs_fh *fh)
 
 void pins_each(struct session *s, void (*fn)(void *arg, const struct pin_target *t), void *arg)
 {
-	for (const struct pin *p = s->pins_by_use; p; p = p->next)
+	for (const struct pin *p = s->pins; p; p = p->hh.next)
 		fn(arg,
 		   &(struct pin_target){p->key.mount, pin_device(p), p->key.ino, p->fd, p->handle});
 }
@@ -312,4 +351,9 @@ void pins_free(struct session *s)
 {
 	while (s->pins)
 		pin_drop(s, s->pins);
+	while (s->pin_users) {
+		_cleanup_free_ struct pin_user *u = s->pin_users;
+
+		s->pin_users = u->next;
+	}
 }

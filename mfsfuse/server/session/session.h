@@ -53,10 +53,11 @@ struct session {
 	struct served_file *files;
 	struct served_file *closing; /* released, but their descriptors are still open */
 	struct lock_owner *lock_owners;
-	struct request *aside;          /* see request_put_aside() */
-	unsigned int lock_waiters;      /* requests that wait for a lock */
-	struct pin *pins, *pins_by_use; /* see session/pins.h */
-	struct events *events;          /* the client's inotify watches, or NULL (file_events.c) */
+	struct request *aside;     /* see request_put_aside() */
+	unsigned int lock_waiters; /* requests that wait for a lock */
+	struct pin *pins;          /* see session/pins.h */
+	struct pin_user *pin_users;
+	struct events *events; /* the client's inotify watches, or NULL (file_events.c) */
 	struct cached_reply *cached_replies; /* see cached_replies.h */
 	struct held_dirs *held_dirs;         /* see ops/working_directories.h; or NULL */
 	uint32_t failed_jobs[64];            /* see ops/records.h */

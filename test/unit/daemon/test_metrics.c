@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "daemon/api/metrics_http.h"
@@ -127,7 +128,7 @@ static int start_server(void **state)
 	struct metrics_http *h;
 
 	any.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	h = metrics_http_new(loop, tcp_listen(&any, 16), make_body, NULL);
+	h = metrics_http_new(loop, tcp_listen(&any, 128), make_body, NULL);
 	if (!h)
 		return -1;
 	s.at = any;
@@ -283,19 +284,25 @@ static void test_too_long(void **state)
 	assert_int_equal(read_answer(fd, &text, &len), 431);
 }
 
-/* Stalled clients occupy all slots only until they time out. */
+/* Stalled clients push out their own oldest connections, and none of another address. */
 static void test_stalled_clients(void **state)
 {
-	int fds[40];
+	const struct sockaddr_in own = {AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1)};
+	const struct server *s = *state;
+	int fds[100], other = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char byte;
 
-	for (size_t i = 0; i < 40; i++) {
-		fds[i] = dial(*state);
-		send_text(fds[i], "GET /met", 8);
-	}
+	assert_int_equal(bind(other, (const struct sockaddr *)&own, sizeof(own)), 0);
+	assert_int_equal(connect(other, (const struct sockaddr *)&s->at, sizeof(s->at)), 0);
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		fds[i] = dial(s);
 	assert_int_equal(ask(*state, "GET /metrics HTTP/1.1\r\n\r\n"), 200);
-	for (size_t i = 0; i < 40; i++)
+	assert_int_equal(recv(fds[0], &byte, 1, MSG_DONTWAIT), 0);
+	send_text(other, "GET /metrics HTTP/1.1\r\n\r\n", 25);
+	assert_int_equal(recv(other, &byte, 1, 0), 1);
+	fd_close(other);
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
 		fd_close(fds[i]);
-	assert_int_equal(ask(*state, "GET /metrics HTTP/1.1\r\n\r\n"), 200);
 }
 
 /* The server survives clients that reset the connection during the response. */

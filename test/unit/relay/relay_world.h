@@ -71,6 +71,11 @@ bool link_is_up(struct relay *r, uint32_t node)
 	return node >= 1 && node <= NODES && node != r->self && !world.cut[r->self][node];
 }
 
+void link_send_packet(struct relay *r, uint32_t node, struct packet *p, uint32_t uid)
+{
+	link_send(r, node, FRAME_PACKET, &p->h, p->frame, p->len);
+}
+
 void link_send(struct relay *r, uint32_t node, enum frame_type type, const struct frame_header *h,
 	       uint8_t *frame, size_t len)
 {
