@@ -115,7 +115,7 @@ static const struct message_info table[] = {
 	ROW(GUEST_NOTICE,        D(job_notice),          2 * KIB,     0,          PEER | FROM_GUEST),
 	ROW(PORT_CHECK_REQUEST,  D(port_check),          2 * KIB,     0,          PEER),
 	ROW(PORT_CHECK_RESULT,   D(port_check),          2 * KIB,     0,          PEER),
-	ROW(TUNNEL_OPEN,         D(tunnel_open),         KIB,         0,          PEER),
+	ROW(TUNNEL_OPEN,         D(tunnel_open),         SMALL,       0,          PEER),
 	ROW(TUNNEL_DATA,         D(tunnel_data),         SMALL,       0,          PEER),
 	ROW(FAMILY_CLIENT,       RAW,                    0,           0,          FROM_GUEST),
 	ROW(GUEST_SUCCESSOR,     D(guest_successor),     KIB,         0,          FROM_GUEST),

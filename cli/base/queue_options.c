@@ -5,16 +5,28 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cli/base/typed_list.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/quantity.h"
+#include "common/config/settings.h"
 #include "common/job_id.h"
 #include "common/number.h"
+#include "policy/queue/cards.h"
 #include "policy/queue/wish.h"
 
-enum { OPT_CPUS = 512, OPT_PRIORITY, OPT_AFTER, OPT_TIME_LIMIT, OPT_ON_END };
+enum {
+	OPT_CPUS = 512,
+	OPT_PRIORITY,
+	OPT_AFTER,
+	OPT_AFTER_ANY,
+	OPT_GPUS,
+	OPT_NODES,
+	OPT_TIME_LIMIT,
+	OPT_ON_END
+};
 
 static const struct argp_option options[] = {
 	{"memory", 'm', "SIZE", 0, "memory that the job will need (in MiB, or with K, M, G or T)",
@@ -26,9 +38,17 @@ static const struct argp_option options[] = {
 	{NULL, 0, NULL, 0, "The queue:", QUEUE_OPTIONS_GROUP},
 	{"queue", 'q', NULL, 0, "wait until a node has the job's CPUs and memory free", 0},
 	{"cpus", OPT_CPUS, "N", 0, "CPUs that the job will need (default: 1)", 0},
+	{"gpus", OPT_GPUS, "[MODEL:]N", 0, "GPUs that the job will need, like 1 or a100:2", 0},
+	{"nodes", OPT_NODES, "N", 0, "nodes that the job will need, each with all of that", 0},
 	{"priority", OPT_PRIORITY, "N", 0, "from -100 to 100; your highest goes first (default: 0)",
 	 0},
 	{"after", OPT_AFTER, "JOBS", 0, "wait until these jobs have succeeded, like 1.17,1.18", 0},
+	/* These abbreviations are older than --after-any. */
+	{"a", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+	{"af", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+	{"aft", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+	{"afte", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+	{"after-any", OPT_AFTER_ANY, "JOBS", 0, "wait until these jobs have ended in any way", 0},
 	{0},
 };
 
@@ -111,6 +131,21 @@ static uint32_t parse_cpus(struct argp_state *state, const char *text)
 	return (uint32_t)n;
 }
 
+bool queue_gpus_parse(char *text, Mosix__QueueOptions *m)
+{
+	char *colon = strrchr(text, ':');
+	const int64_t n = number_parse(colon ? colon + 1 : text, 1, CARDS_MAX);
+
+	if (n < 0 || colon == text || (colon && colon - text >= NEED_MODEL_SIZE))
+		return false;
+	m->has_gpus = true;
+	m->gpus = (uint32_t)n;
+	m->gpu_model = colon ? text : NULL;
+	if (colon)
+		*colon = '\0';
+	return true;
+}
+
 /* An empty list is an error: it comes from a script that has failed to start the earlier job. */
 static void parse_after(struct argp_state *state, Mosix__QueueOptions *m, const char *list)
 {
@@ -130,6 +165,15 @@ static void parse_after(struct argp_state *state, Mosix__QueueOptions *m, const 
 	}
 }
 
+static void parse_after_any(struct argp_state *state, Mosix__QueueOptions *m, const char *list)
+{
+	size_t i = m->n_after;
+
+	parse_after(state, m, list);
+	for (; i < m->n_after; i++)
+		m->after_any[m->n_after_any++] = m->after[i];
+}
+
 static error_t parse_option(int key, char *arg, struct argp_state *state)
 {
 	struct queue_options *o = state->input;
@@ -139,6 +183,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case ARGP_KEY_INIT:
 		mosix__queue_options__init(m);
 		m->after = o->after;
+		m->after_any = o->after_any;
 		return 0;
 	case 'q':
 		o->queue = true;
@@ -159,6 +204,23 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case OPT_AFTER:
 		parse_after(state, m, arg);
 		return 0;
+	case OPT_AFTER_ANY:
+		parse_after_any(state, m, arg);
+		return 0;
+	case OPT_GPUS:
+		if (!queue_gpus_parse(arg, m))
+			argp_error(state,
+				   "--gpus needs a number from 1 to %u, perhaps after a model: 1 "
+				   "or a100:2",
+				   CARDS_MAX);
+		return 0;
+	case OPT_NODES:
+		if (number_parse(arg, 1, NEED_NODES_MAX) < 0)
+			argp_error(state, "--nodes needs a number from 1 to %u; --on takes names",
+				   NEED_NODES_MAX);
+		m->nodes = (uint32_t)number_parse(arg, 1, NEED_NODES_MAX);
+		m->has_nodes = m->nodes > 1;
+		return 0;
 	case OPT_TIME_LIMIT:
 		o->time_limit = parse_time_limit(state, arg);
 		return 0;
@@ -170,6 +232,8 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case ARGP_KEY_END:
 		if (!o->queue && (m->has_cpus || m->has_priority || m->n_after))
 			argp_error(state, "--cpus, --priority and --after need --queue");
+		if (!o->queue && (m->gpus || m->nodes))
+			argp_error(state, "--gpus and --nodes need --queue");
 		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;
@@ -180,10 +244,33 @@ static const struct argp argp = {.options = options, .parser = parse_option};
 
 const struct argp_child queue_options_children[] = {{.argp = &argp}, {0}};
 
-void queue_size_thread_pools(const Mosix__QueueOptions *m)
+static void unset_if_equal(const char *name, const char *value)
+{
+	const char *now = getenv(name);
+
+	if (now && value && !strcmp(now, value))
+		(void)unsetenv(name);
+}
+
+static void forget_own_job(void)
+{
+	static const char *const names[] = {"MOSIX_JOB",     "MOSIX_CPUS",      "MOSIX_MEMORY_MIB",
+					    "MOSIX_ARRAY",   "MOSIX_INDEX",     "MOSIX_RESTARTS",
+					    "MOSIX_RSH_KEY", "MOSIX_RSH_NODES", "MOSIX_NODE_FILE"};
+
+	unset_if_equal("OMP_NUM_THREADS", getenv("MOSIX_CPUS"));
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		(void)unsetenv(names[i]);
+}
+
+void queue_prepare_environment(const Mosix__QueueOptions *m)
 {
 	char count[16];
 
+	unset_if_equal("TMPDIR", CONF_SCRATCH_IN_JOB);
+	if (!m)
+		return;
+	forget_own_job();
 	snprintf(count, sizeof(count), "%u", m->cpus);
 	if (m->has_cpus)
 		(void)setenv("OMP_NUM_THREADS", count, false);

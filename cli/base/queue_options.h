@@ -17,7 +17,8 @@ struct queue_options {
 	bool queue; /* the parent parser may set it too, before ARGP_KEY_END */
 	Mosix__QueueOptions message;
 	uint64_t after[QUEUE_OPTIONS_AFTER_MAX]; /* for @message */
-	uint64_t memory;                         /* this and the rest: as in struct run_opts */
+	uint64_t after_any[QUEUE_OPTIONS_AFTER_MAX];
+	uint64_t memory; /* this and the rest: as in struct run_opts */
 	uint32_t time_limit;
 	const char *on_end;
 };
@@ -28,7 +29,14 @@ extern const struct argp_child queue_options_children[];
 /* Returns false unless @text is a number from -PRIORITY_MAX to PRIORITY_MAX. */
 bool queue_priority_parse(const char *text, int32_t *ret);
 
-/* Sets OMP_NUM_THREADS to an explicit --cpus, unless it is set. BLAS and nproc obey it too. */
-void queue_size_thread_pools(const Mosix__QueueOptions *m);
+/* Sets the GPUs of @m from "[MODEL:]N". Returns false if @text is not that. @m borrows from it. */
+bool queue_gpus_parse(char *text, Mosix__QueueOptions *m);
+
+/*
+ * Prepares our environment for a job with the options @m, or NULL. It removes what describes only
+ * the job in which we run. It sets OMP_NUM_THREADS to an explicit --cpus, unless the user has set
+ * it; BLAS and nproc obey that too.
+ */
+void queue_prepare_environment(const Mosix__QueueOptions *m);
 
 #endif

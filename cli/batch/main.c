@@ -303,7 +303,7 @@ int main(int argc, char **argv)
 	occupy_stdio();
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	argp_parse(&argp, argc, argv, 0, NULL, &b.opts);
-	queue_size_thread_pools(&b.opts.job.message);
+	queue_prepare_environment(&b.opts.job.message);
 	r = run_batch(&b, &e);
 	if (r < 0)
 		batch_say(&b, "%s", e.text);

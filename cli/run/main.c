@@ -90,11 +90,10 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return status;
 	}
+	/* The processes of a family have more than the job's CPUs. */
+	queue_prepare_environment(opts.spread ? NULL : opts.queue);
 	if (opts.scratch && setenv("TMPDIR", CONF_SCRATCH_IN_JOB, true) < 0)
 		return RUN_EXIT_FAILED;
-	/* The processes of a family have more than the job's CPUs. */
-	if (opts.queue && !opts.spread)
-		queue_size_thread_pools(opts.queue);
 	warn_of_command(&opts, argv);
 	if (opts.no_tether && !opts.home && !opts.restore && mount_edges_matter(opts.argv))
 		keep_mount_edges(&opts);

@@ -17,6 +17,7 @@
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/api/requests.h"
@@ -25,9 +26,14 @@
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_share.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/deputy_requests.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/start/caller_limits.h"
+#include "daemon/home/start/job_admission.h"
+#include "daemon/tunnels/tunnel.h"
 #include "proto/messages.h"
 
 #define CLIENTS_MAX (DEPUTIES_MAX + 512)
@@ -42,6 +48,7 @@ static void client_release(struct clients *ct, struct client *c)
 {
 	user_share_return(&ct->users, c->share);
 	process_close(&c->process);
+	msg_free(c->caller);
 	free(c->groups);
 	free(c);
 }
@@ -76,6 +83,9 @@ static int client_check(struct conn *conn, uint16_t type, uint32_t len)
 {
 	const struct client *c = conn->owner;
 
+	if (c->caller && type != MOSIX__MSG_TYPE__MSG_REQUEST &&
+	    type != MOSIX__MSG_TYPE__MSG_JOB_START)
+		return -EPROTO;
 	return message_check(CONN_FROM_USER, c->has_sent ? PHASE_OPEN : PHASE_START, type, len);
 }
 
@@ -154,6 +164,19 @@ static int client_read_credentials(struct client *c, int fd)
 	return r < 0 ? r : client_read_groups(c, fd);
 }
 
+static int client_take_caller(struct client *c, const Mosix__TunnelOpen *m)
+{
+	c->uid = m->uid;
+	c->gid = m->caller->gid;
+	c->caller = msg_copy(&m->caller->base);
+	c->groups = calloc(m->caller->n_groups + 1, sizeof(*c->groups));
+	if (!c->caller || !c->groups)
+		return -ENOMEM;
+	for (; c->group_count < m->caller->n_groups; c->group_count++)
+		c->groups[c->group_count] = m->caller->groups[c->group_count];
+	return 0;
+}
+
 static int client_take_share(struct clients *ct, struct client *c)
 {
 	if (c->uid == 0 || ct->count < CLIENTS_MAX)
@@ -161,7 +184,7 @@ static int client_take_share(struct clients *ct, struct client *c)
 	return c->share ? 0 : -EAGAIN;
 }
 
-static void add_client(struct mosixd *d, int fd, uint64_t inside)
+static void add_client(struct mosixd *d, int fd, uint64_t inside, const Mosix__TunnelOpen *away)
 {
 	struct client *c = calloc(1, sizeof(*c));
 	int r = -ENOMEM;
@@ -174,7 +197,7 @@ static void add_client(struct mosixd *d, int fd, uint64_t inside)
 	c->inside = inside;
 	c->process = (struct process)PROCESS_NULL;
 	c->serial = ++d->clients.last_serial;
-	r = client_read_credentials(c, fd);
+	r = away ? client_take_caller(c, away) : client_read_credentials(c, fd);
 	if (r == 0)
 		r = client_take_share(&d->clients, c);
 	if (r == 0)
@@ -192,12 +215,36 @@ static void add_client(struct mosixd *d, int fd, uint64_t inside)
 
 static void control_socket_on_accept(struct mosixd *d, int fd)
 {
-	add_client(d, fd, 0);
+	add_client(d, fd, 0, NULL);
 }
 
-void control_socket_adopt(struct mosixd *d, uint64_t job, int *fd)
+/* Tells the job's home what it would read from the kernel about a client of its own. */
+static void lead_home(const struct copy *copy, int *fd)
 {
-	add_client(d, steal_fd(fd), job);
+	const struct node *home = nodes_find(copy->d, jobid_home(copy->key.job));
+	struct client c = {.d = copy->d, .process = PROCESS_NULL};
+	_cleanup_(msg_freep) Mosix__Caller *caller = NULL;
+
+	if (home && node_info(home) && node_info(home)->residents &&
+	    client_read_credentials(&c, *fd) == 0)
+		caller = caller_describe(&c, job_find_confinement(&c, copy));
+	if (caller)
+		tunnel_open_home(copy, c.uid, caller, steal_fd(fd));
+	process_close(&c.process);
+	free(c.groups);
+}
+
+void control_socket_adopt(struct copy *copy, int *fd)
+{
+	if (jobid_home(copy->key.job) == copy->d->config.self)
+		add_client(copy->d, steal_fd(fd), copy->key.job, NULL);
+	else
+		lead_home(copy, fd);
+}
+
+void control_socket_adopt_away(struct mosixd *d, const Mosix__TunnelOpen *m, int *fd)
+{
+	add_client(d, steal_fd(fd), m->job, m);
 }
 
 int control_socket_new(struct mosixd *d, struct err *e)

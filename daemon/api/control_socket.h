@@ -10,12 +10,16 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "proto/mosix.pb-c.h"
 
+struct copy;
 struct mosixd;
 
 int control_socket_new(struct mosixd *d, struct err *e);
 void control_socket_free(struct mosixd *d);
 /* Serves a connection that the guest of @job has accepted inside that job. */
-void control_socket_adopt(struct mosixd *d, uint64_t job, int *fd);
+void control_socket_adopt(struct copy *copy, int *fd);
+/* Takes the end of a tunnel that leads to such a connection on another node. */
+void control_socket_adopt_away(struct mosixd *d, const Mosix__TunnelOpen *m, int *fd);
 
 #endif

@@ -41,6 +41,7 @@
 #include "daemon/home/ways.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/moves/move.h"
+#include "daemon/queue/arrays.h"
 #include "daemon/queue/commands.h"
 #include "daemon/queue/holdings.h"
 
@@ -228,6 +229,7 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && m->only_output &&
 	    job_output_answer(d, who, id))
 		return;
+	queue_pass_to_tasks(d, who, id, m, handle_job_request);
 	if (queue_answer(d, who, id, m))
 		return;
 	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && ended_jobs_explain(d, who, id))
@@ -268,6 +270,19 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		else
 			do_explain(j, who);
 	}
+}
+
+/* The same for a request that may name a task by its index. */
+static void handle_named_job(struct mosixd *d, const struct requester *who, uint64_t id,
+			     const Mosix__Request *m)
+{
+	const uint64_t job = m->has_task_index ? arrays_find_task(d, id, m->task_index) : id;
+
+	if (job)
+		handle_job_request(d, who, job, m);
+	else
+		request_fail(d, who, ESRCH, "There is no job %s_%u", jobid_str(id).s,
+			     m->task_index);
 }
 
 static bool is_about_job(Mosix__RequestOp op)
@@ -320,7 +335,7 @@ static void route_job_request(struct mosixd *d, const struct requester *who, Mos
 	else if (!id)
 		request_fail(d, who, EINVAL, "No job was given");
 	else if (jobid_home(id) == d->config.self)
-		handle_job_request(d, who, id, m);
+		handle_named_job(d, who, id, m);
 	else if (!nodes_find(d, jobid_home(id)))
 		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
 	else {
@@ -336,7 +351,9 @@ static void answer_ps(struct mosixd *d, const struct requester *who, const Mosix
 {
 	const bool all = m->all && who->uid == 0;
 
-	if (m->ended)
+	if (m->ended && m->has_jobs_until)
+		ended_jobs_report_statuses(d, who, m->jobs_from, m->jobs_until);
+	else if (m->ended)
 		ended_jobs_report(d, who, all, m->jobs_from);
 	else if (m->has_waiting_from)
 		queue_list(d, who, all, m->waiting_from);
@@ -468,7 +485,7 @@ int requests_on_forward(struct mosixd *d, uint32_t from, Mosix__Forward *m)
 	if (is_about_job(m->request->op)) {
 		if (jobid_home(m->request->job) != d->config.self)
 			return -EPROTO;
-		handle_job_request(d, &who, m->request->job, m->request);
+		handle_named_job(d, &who, m->request->job, m->request);
 	} else if (is_about_node(m->request->op)) {
 		handle_node_request(d, &who, m->request);
 	} else if (m->request->op == MOSIX__REQUEST_OP__OP_ABANDON) {

@@ -21,4 +21,5 @@ const struct subscriptions api_subscriptions = {
 	.messages = messages,
 	.sampled = load_history_sampled,
 	.client_inside = control_socket_adopt,
+	.client_away = control_socket_adopt_away,
 };

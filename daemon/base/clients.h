@@ -13,6 +13,7 @@
 
 #include "common/err.h"
 #include "daemon/base/process.h"
+#include "proto/mosix.pb-c.h"
 
 #define DEPUTIES_MAX 8192u
 
@@ -26,6 +27,7 @@ struct client {
 	struct conn *conn;
 	uint64_t serial;        /* never reused; identifies the client in late answers */
 	struct process process; /* the process that connected */
+	Mosix__Caller *caller;  /* instead of that, if it runs on another node */
 	uid_t uid;
 	gid_t gid;
 	gid_t *groups;

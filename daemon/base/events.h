@@ -94,7 +94,7 @@ struct subscriptions {
 	/* Asks for the bundle (job/init/init.h) of a job that starts. The asker closes it. */
 	void (*take_bundle)(struct mosixd *d, uint64_t job, int *ret_fd);
 	/* A process of @job has connected to the daemon. The subscriber steals @fd. */
-	void (*client_inside)(struct mosixd *d, uint64_t job, int *fd);
+	void (*client_inside)(struct copy *c, int *fd);
 	void (*split_requested)(struct copy *root, Mosix__SplitRequest *m);
 	/* @c has left the table and is about to be freed. */
 	void (*copy_removed)(struct copy *c);
@@ -119,9 +119,10 @@ struct subscriptions {
 	 */
 	int (*admit_job)(struct mosixd *d, const struct job_facts *job, uint32_t claimed_load,
 			 struct err *e);
-	/* Likewise for a job that needs room of the queue. Ends its @grant, which may be 0. */
-	int (*take_room)(struct mosixd *d, uint32_t home, const Mosix__JobSpec *spec,
-			 uint64_t grant, struct err *e);
+	/* Likewise for a job that needs room of the queue. Ends its @grant, which may be 0, and
+	 * sets spec->cards. */
+	int (*take_room)(struct mosixd *d, uint32_t home, Mosix__JobSpec *spec, uint64_t grant,
+			 struct err *e);
 
 	/* ---- published by home/ */
 
@@ -182,6 +183,11 @@ struct subscriptions {
 	void (*moving_job_abandoned)(struct job *j);
 	/* The job's record shows a move that an earlier daemon left unfinished. */
 	void (*moving_job_recovered)(struct job *j);
+
+	/* ---- published by tunnels/ */
+
+	/* The same as client_inside at home, for a process on another node. */
+	void (*client_away)(struct mosixd *d, const Mosix__TunnelOpen *m, int *fd);
 
 	/* ---- published by moves/ */
 

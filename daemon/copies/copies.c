@@ -140,7 +140,8 @@ void copy_write_record(const struct copy *c)
 	uint8_t packed[NEED_PACKED_MAX];
 	int r;
 
-	m.has_need = true;
+	m.has_need = m.has_cards = true;
+	m.cards = c->cards;
 	m.need = (ProtobufCBinaryData){mosix__need__pack(&need, packed), packed};
 	m.has_job = m.has_gen = m.has_pid = m.has_pid_start = m.has_uid = m.has_started = true;
 	m.job = c->key.job;

@@ -89,6 +89,7 @@ struct copy {
 	bool detached;      /* no deputy waits for it */
 	uint32_t uid;
 	struct need need;    /* as declared; known from the start, and after a restart */
+	uint64_t cards;      /* its GPUs (policy/queue/cards.h) */
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	bool has_scratch;    /* see scratch.h */
 	char name[64];

@@ -139,6 +139,7 @@ static void take_description(struct copy *c, const Mosix__JobSpec *spec)
 {
 	c->uid = spec->uid;
 	c->need = need_of_spec(spec);
+	c->cards = spec->cards;
 	c->detached = spec->detach;
 	c->start_time = (uint64_t)time(NULL);
 	snprintf(c->name, sizeof(c->name), "%s", spec->name ? spec->name : "");

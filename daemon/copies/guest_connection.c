@@ -133,12 +133,12 @@ static int on_link(struct copy *c, const struct chan_frame *f)
 	return 0;
 }
 
-static int on_family_client(const struct copy *c)
+static int on_family_client(struct copy *c)
 {
 	_cleanup_fd_ int fd = chan_take_fd(c->conn->chan);
 
 	if (fd >= 0)
-		PUBLISH(c->d, client_inside, c->d, c->key.job, &fd);
+		PUBLISH(c->d, client_inside, c, &fd);
 	return 0;
 }
 

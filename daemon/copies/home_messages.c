@@ -109,6 +109,7 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 		refuse_start(d, from, m, err_set(&e, -EBUSY, "an earlier copy is still there"), &e);
 	if (c || FAIL_POINT("daemon/start/arrived") < 0)
 		return 0;
+	m->spec->cards = 0;
 	r = m->grant ? ASK(d, take_room, d, from, m->spec, m->grant, &e) : 0;
 	if (r == 0)
 		r = copies_check_room(d, from, m->spec->uid, &e);

@@ -2,6 +2,7 @@
 /* Converts a job's need from and to messages; see need.h. */
 #include "daemon/copies/need.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "daemon/copies/copies.h"
@@ -14,15 +15,20 @@ static int32_t clamp_priority(int32_t priority)
 
 struct need need_from_wire(const Mosix__Need *m)
 {
+	struct need n = {0};
+
 	if (!m)
-		return (struct need){0};
-	return (struct need){.uid = m->uid,
-			     .cpus = MIN(m->cpus, NEED_CPUS_MAX),
-			     .memory_mib = m->memory_mib,
-			     .limit_s = m->limit_s,
-			     .priority = clamp_priority(m->priority),
-			     .rank = clamp_priority(m->rank),
-			     .job_class = m->job_class <= JOB_CLASS_MAX ? m->job_class : 0};
+		return n;
+	n = (struct need){.uid = m->uid,
+			  .gpus = MIN(m->gpus, CARDS_MAX),
+			  .cpus = MIN(m->cpus, NEED_CPUS_MAX),
+			  .memory_mib = m->memory_mib,
+			  .limit_s = m->limit_s,
+			  .priority = clamp_priority(m->priority),
+			  .rank = clamp_priority(m->rank),
+			  .job_class = m->job_class <= JOB_CLASS_MAX ? m->job_class : 0};
+	strlcpy(n.gpu_model, m->gpu_model ? m->gpu_model : "", sizeof(n.gpu_model));
+	return n;
 }
 
 struct need need_of_spec(const Mosix__JobSpec *s)
@@ -37,6 +43,8 @@ struct need need_of_spec(const Mosix__JobSpec *s)
 		m.cpus = MAX(s->queue->cpus, 1);
 		m.priority = s->queue->priority;
 		m.rank = s->queue->rank;
+		m.gpus = s->queue->gpus;
+		m.gpu_model = s->queue->gpu_model;
 	}
 	return need_from_wire(&m);
 }
@@ -54,5 +62,21 @@ Mosix__Need need_to_wire(const struct need *n)
 	m.priority = n->priority;
 	m.rank = n->rank;
 	m.job_class = n->job_class;
+	m.has_gpus = n->gpus != 0;
+	m.gpus = n->gpus;
+	m.gpu_model = *n->gpu_model ? (char *)n->gpu_model : NULL;
 	return m;
+}
+
+void cards_from_wire(const Mosix__NodeInfo *info, struct cards *ret)
+{
+	memset(ret, 0, sizeof(*ret));
+	for (size_t i = 0; i < info->n_gpus; i++) {
+		const Mosix__Gpu *g = info->gpus[i];
+
+		if (g->slot >= CARDS_MAX)
+			continue;
+		ret->present |= UINT64_C(1) << g->slot;
+		strlcpy(ret->models[g->slot], g->model, CARD_MODEL_SIZE);
+	}
 }

@@ -45,6 +45,7 @@ static void recover_record(void *arg, void *message)
 	c->process.pid = m->pid;
 	c->uid = m->uid;
 	c->need = need_from_wire(need);
+	c->cards = m->cards;
 	c->start_time = m->started;
 	c->detached = m->detached;
 	c->move_peer = m->other;

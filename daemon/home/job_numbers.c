@@ -63,6 +63,19 @@ int job_numbers_next(struct job_numbers *s, uint64_t *ret)
 	return 0;
 }
 
+int job_numbers_skip(struct job_numbers *s, uint32_t count)
+{
+	const uint64_t next = s->next + count;
+	const int r = next > s->limit ? write_limit(s, next + BLOCK_MIN) : 0;
+
+	if (r < 0)
+		return r;
+	if (next > s->limit)
+		s->limit = next + BLOCK_MIN;
+	s->next = next;
+	return 0;
+}
+
 void job_numbers_close(struct job_numbers *s)
 {
 	/* If the write fails, the next daemon merely skips some numbers. */

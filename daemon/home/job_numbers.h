@@ -22,6 +22,8 @@ struct job_numbers {
 int job_numbers_open(struct job_numbers *s, const char *path, struct err *e);
 /* Gets the next number. Returns 0, or a negative errno if the file cannot be written. */
 int job_numbers_next(struct job_numbers *s, uint64_t *ret);
+/* Takes the next @count numbers at once, for the caller to derive. Returns the same. */
+int job_numbers_skip(struct job_numbers *s, uint32_t count);
 /* Gives back the reserved numbers that were not used. Call it only when the daemon exits. */
 void job_numbers_close(struct job_numbers *s);
 

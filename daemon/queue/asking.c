@@ -123,8 +123,14 @@ static void update_node(struct node *n)
 	}
 	if (!compatibility_can_start(n, CPU_NEED_AT_LEAST))
 		facts.flags |= NODE_LESSER_CPU;
-	if (clock_ms() >= a->paused_until_ms)
-		(void)line_set_node(line, &facts);
+	if (clock_ms() < a->paused_until_ms || line_set_node(line, &facts) < 0)
+		return;
+	if (facts.flags & NODE_HAS_GPUS && node_info(n)) {
+		struct cards cards;
+
+		cards_from_wire(node_info(n), &cards);
+		line_set_cards(line, n->number, &cards);
+	}
 }
 
 static void update_nodes(struct mosixd *d)
@@ -215,6 +221,7 @@ int asking_on_offer(struct mosixd *d, uint32_t from, const Mosix__RoomOffer *m)
 						 .fixed_cpus = r->fixed_cpus,
 						 .fixed_mib = r->fixed_mib,
 						 .can_park = r->can_park,
+						 .free_cards = r->free_cards,
 						 .next_job = r->next_job,
 						 .next_uid = r->next_uid});
 	if (m->grant)

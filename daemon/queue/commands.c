@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <time.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -11,7 +12,9 @@
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "daemon/home/signals.h"
 #include "daemon/home/user_settings.h"
+#include "daemon/queue/arrays.h"
 #include "daemon/queue/deputies.h"
 #include "daemon/queue/explain.h"
 #include "daemon/queue/parked.h"
@@ -70,7 +73,7 @@ void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_
 		Mosix__JobRow *row;
 
 		if (w->record->job < from || (!all && w->record->uid != who->uid) ||
-		    !turns_is_waiting(d, w))
+		    !turns_is_waiting(d, w) || w->record->array_job)
 			continue;
 		if (m.n_jobs == PAGE_ROWS || bytes > PAGE_BYTES)
 			break;
@@ -156,6 +159,25 @@ static int hold(struct mosixd *d, struct waiting_job *w, uint32_t uid, bool on, 
 	return 0;
 }
 
+static bool asks_to_end(const Mosix__Request *m)
+{
+	return m->op == MOSIX__REQUEST_OP__OP_KILL &&
+	       (m->signal == SIGHUP || m->signal == SIGINT || m->signal == SIGQUIT ||
+		m->signal == SIGKILL || m->signal == SIGTERM);
+}
+
+static bool is_job_control(uint32_t signal)
+{
+	return signal >= SIGCONT && signal <= SIGTTOU;
+}
+
+/* Other signals are meant for the handlers of running tasks. */
+static bool reaches_waiting_tasks(const Mosix__Request *m)
+{
+	return m->op != MOSIX__REQUEST_OP__OP_KILL ||
+	       (!m->requeue && (asks_to_end(m) || is_job_control(m->signal)));
+}
+
 /* Does what the signal would do to a process without handlers. */
 static int send_signal(struct mosixd *d, struct waiting_job *w, uint32_t uid, uint32_t signal,
 		       struct err *e)
@@ -164,7 +186,7 @@ static int send_signal(struct mosixd *d, struct waiting_job *w, uint32_t uid, ui
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
 	if (signal == SIGCHLD || signal == SIGURG || signal == SIGWINCH)
 		return 0;
-	if (signal >= SIGCONT && signal <= SIGTTOU)
+	if (is_job_control(signal))
 		return hold(d, w, uid, signal != SIGCONT, e);
 	turns_end(d, w, signal, "it was killed while it waited");
 	return 0;
@@ -173,6 +195,9 @@ static int send_signal(struct mosixd *d, struct waiting_job *w, uint32_t uid, ui
 static int control_waiting(struct mosixd *d, struct waiting_job *w, uint32_t uid,
 			   const Mosix__Request *m, struct err *e)
 {
+	if (m->op == MOSIX__REQUEST_OP__OP_KILL &&
+	    (m->requeue || (w->array && !reaches_waiting_tasks(m))))
+		return 0;
 	if (m->op == MOSIX__REQUEST_OP__OP_KILL)
 		return send_signal(d, w, uid, m->signal, e);
 	if (m->op == MOSIX__REQUEST_OP__OP_FREEZE || m->op == MOSIX__REQUEST_OP__OP_PARK ||
@@ -180,6 +205,22 @@ static int control_waiting(struct mosixd *d, struct waiting_job *w, uint32_t uid
 		return hold(d, w, uid, m->op != MOSIX__REQUEST_OP__OP_CONTINUE, e);
 	return err_set(e, -EAGAIN, "job %s is still waiting in the queue (see mosixctl explain)",
 		       jobid_str(w->record->job).s);
+}
+
+static void signal_waiting_tasks(struct mosixd *d, struct waiting_job *w, uint32_t uid,
+				 uint32_t signal)
+{
+	const Mosix__Request as_kill = {.op = MOSIX__REQUEST_OP__OP_KILL, .signal = signal};
+
+	if (!reaches_waiting_tasks(&as_kill) || send_signal(d, w, uid, signal, NULL) < 0)
+		return;
+	for (size_t i = 0; i < w->array->open_count; i++) {
+		struct waiting_job *task = waiting_find(w->record->job + 1 + w->array->open[i]);
+
+		if (task && turns_is_waiting(d, task))
+			(void)send_signal(d, task, uid, signal, NULL);
+	}
+	arrays_review(d);
 }
 
 void queue_signal_waiting(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
@@ -196,9 +237,12 @@ void queue_signal_waiting(struct mosixd *d, const struct requester *who, const M
 		if (job <= INT32_MAX && asker && !asker->inside)
 			job = queue_job_of_pid(who, (pid_t)job);
 		w = waiting_find(job);
-		if (w && turns_is_waiting(d, w) && may_control(who, w->record->uid) &&
-		    send_signal(d, w, who->uid, m->signal, NULL) == 0)
+		if (w && w->array && may_control(who, w->record->uid)) {
+			signal_waiting_tasks(d, w, who->uid, m->signal);
+		} else if (w && turns_is_waiting(d, w) && may_control(who, w->record->uid) &&
+			   send_signal(d, w, who->uid, m->signal, NULL) == 0) {
 			done[reply.n_targets++] = m->targets[i];
+		}
 	}
 	reply.targets = done;
 	request_answer(d, who, &reply);
@@ -218,14 +262,64 @@ unsigned int queue_end_user(struct mosixd *d, uint32_t uid)
 		turns_end(d, w, SIGKILL, "root has ended all jobs of its user");
 	}
 	(void)waiting_hurry();
+	arrays_review(d);
 	return count;
 }
 
-static bool asks_to_end(const Mosix__Request *m)
+void queue_pass_to_tasks(struct mosixd *d, const struct requester *who, uint64_t job,
+			 const Mosix__Request *m, job_request_fn *handle)
 {
-	return m->op == MOSIX__REQUEST_OP__OP_KILL &&
-	       (m->signal == SIGHUP || m->signal == SIGINT || m->signal == SIGQUIT ||
-		m->signal == SIGKILL || m->signal == SIGTERM);
+	const struct requester silent = {.uid = who->uid};
+	const struct waiting_job *w = waiting_find(job);
+
+	if (!w || !w->array || !may_control(who, w->record->uid) ||
+	    (m->op != MOSIX__REQUEST_OP__OP_KILL && m->op != MOSIX__REQUEST_OP__OP_FREEZE &&
+	     m->op != MOSIX__REQUEST_OP__OP_CONTINUE && m->op != MOSIX__REQUEST_OP__OP_PARK &&
+	     m->op != MOSIX__REQUEST_OP__OP_PRIORITY))
+		return;
+	/* A task that ends takes the place of the last one in the list. */
+	for (size_t i = w->array->open_count; i-- > 0;) {
+		const uint64_t task = job + 1 + w->array->open[i];
+		const struct waiting_job *t = waiting_find(task);
+
+		if (t && turns_is_waiting(d, t) ? reaches_waiting_tasks(m) : !m->only_waiting)
+			handle(d, &silent, task, m);
+	}
+	arrays_review(d);
+}
+
+/* Answers for a task that has yet to become a job of the array @w. */
+static void answer_for_task(struct mosixd *d, const struct requester *who, struct waiting_job *w,
+			    uint64_t job, const Mosix__Request *m)
+{
+	struct err e;
+	int r = err_set(&e, -EAGAIN, "job %s is a task that still waits in the array %s",
+			jobid_str(job).s, jobid_str(w->record->job).s);
+
+	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN) {
+		explain_waiting(d, who, w);
+		return;
+	}
+	if (asks_to_end(m) && !m->requeue)
+		r = arrays_skip_task(d, w, job, m->signal, &e);
+	if (r < 0)
+		request_fail(d, who, -r, "%s", e.text);
+	else
+		request_done(d, who, NULL);
+}
+
+/* Notes that the job shall not be tried again, or else that it shall wait again. */
+static void note_order_to_end(struct job *j, const Mosix__Request *m)
+{
+	Mosix__QueueOptions *q = j->spec->queue;
+
+	q->has_requeues = q->requeues = m->requeue;
+	q->has_was_told_to_end = q->was_told_to_end = true;
+	q->retries = q->tries;
+	if (m->grace && !q->has_kill_at) {
+		q->has_kill_at = true;
+		q->kill_at = (uint64_t)time(NULL) + m->grace;
+	}
 }
 
 bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
@@ -234,9 +328,14 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 	struct waiting_job *w = waiting_find(job);
 	const bool waits = w && turns_is_waiting(d, w);
 	struct job *j = waits ? NULL : jobs_find(d, job);
+	struct waiting_job *array = w || j ? NULL : waiting_array_before(job);
 	struct err e;
 	int r = 0;
 
+	if (array && may_control(who, array->record->uid)) {
+		answer_for_task(d, who, array, job, m);
+		return true;
+	}
 	if ((!waits && (!j || job_has_ended(j))) ||
 	    !may_control(who, waits ? w->record->uid : j->spec->uid))
 		return false;
@@ -247,14 +346,21 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 			explain_parked(j, who);
 		return true;
 	}
+	if (j && m->requeue && (!w || !w->record->may_requeue)) {
+		request_fail(d, who, EINVAL, "job %s cannot go back into the queue",
+			     jobid_str(job).s);
+		return true;
+	}
 	if (j && j->spec->queue && asks_to_end(m))
-		j->spec->queue->retries = j->spec->queue->tries;
+		note_order_to_end(j, m);
 	if (m->op == MOSIX__REQUEST_OP__OP_PRIORITY)
 		r = set_priority(d, w, j, who->uid, m->priority, &e);
 	else if (waits)
 		r = control_waiting(d, w, who->uid, m, &e);
 	else if (w && job_is_starting(j) && asks_to_end(m))
 		job_kill(j, "it got a signal during its start");
+	else if (j && m->grace && asks_to_end(m))
+		r = job_terminate_all(j, &e);
 	else
 		return false;
 	if (r < 0)

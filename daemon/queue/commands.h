@@ -10,6 +10,11 @@
 /* Returns false, without an answer, if the request about @job is not one for the queue. */
 bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 		  const Mosix__Request *m);
+typedef void job_request_fn(struct mosixd *d, const struct requester *who, uint64_t job,
+			    const Mosix__Request *m);
+/* If @job is an array, passes a request that its tasks should get to @handle, for each of them. */
+void queue_pass_to_tasks(struct mosixd *d, const struct requester *who, uint64_t job,
+			 const Mosix__Request *m, job_request_fn *handle);
 /* Answers OP_SIGNAL_WAITING. No job starts in between. */
 void queue_signal_waiting(struct mosixd *d, const struct requester *who, const Mosix__Request *m);
 /* Ends the waiting jobs of @uid, without their --on-end commands. Returns their number. */

@@ -14,6 +14,7 @@
 #include "daemon/home/start/start.h"
 #include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/parked.h"
+#include "daemon/queue/parts.h"
 #include "daemon/queue/turns.h"
 
 #define SENTENCES_MAX 10
@@ -69,6 +70,9 @@ static void say_place(struct mosixd *d, struct answer *a, uint64_t job, const st
 	const struct line_place p = asking_explain(in_line);
 	const uint64_t next = p.report.next_job;
 
+	if (p.lacks_cards)
+		say(a, "gpus", "It waits for %u GPU%s on %s", need->gpus, plural(need->gpus),
+		    node_title(d, p.node));
 	if (p.node)
 		say_lack(a, node_title(d, p.node), need, &p.report);
 	else
@@ -99,18 +103,44 @@ static void say_place(struct mosixd *d, struct answer *a, uint64_t job, const st
 
 static void say_blocks(struct answer *a, const Mosix__WaitingJob *m)
 {
+	const char *verb = m->n_after_any ? "end" : "succeed";
+
 	if (m->held)
 		say(a, "user", "It is held back until mosixctl continue");
 	if (m->n_after == 1)
-		say(a, "after", "It waits for job %s to succeed", jobid_str(m->after[0]).s);
+		say(a, "after", "It waits for job %s to %s", jobid_str(m->after[0]).s, verb);
 	else if (m->n_after)
-		say(a, "after", "It waits for job %s and %zu more to succeed",
-		    jobid_str(m->after[0]).s, m->n_after - 1);
+		say(a, "after", "It waits for job %s and %zu more to %s", jobid_str(m->after[0]).s,
+		    m->n_after - 1, verb);
 	if (!m->held && !m->n_after)
 		say(a, "user", "It waits for its mosix-run (process %d), which may be stopped",
 		    m->deputy_pid);
 	a->m.jobs = m->after;
 	a->m.n_jobs = m->n_after;
+}
+
+static void say_tasks(struct mosixd *d, struct answer *a, const struct task_array *t)
+{
+	const struct waiting_job *next = NULL;
+	const Mosix__WaitingJob *m = t->job->record;
+	struct need need;
+
+	for (size_t i = 0; i < t->open_count; i++) {
+		const struct waiting_job *task = waiting_find(m->job + 1 + t->open[i]);
+
+		if (task && task->in_line && (!next || task->record->job < next->record->job))
+			next = task;
+	}
+	say(a, next ? NULL : "tasks",
+	    "It is an array of %u task%s, jobs %s to %s; %u have ended, %u of them without success",
+	    t->count, plural(t->count), jobid_str(m->job + 1).s, jobid_str(m->job + t->count).s,
+	    t->wire.ended, t->wire.failed);
+	if (m->task_limit && t->open_count >= m->task_limit && m->next_task < t->count)
+		say(a, NULL, "At most %u of them may run at once", m->task_limit);
+	if (!next)
+		return;
+	need = waiting_need(next);
+	say_place(d, a, next->record->job, &need, next->in_line);
 }
 
 static void say_lesser_cpu(struct mosixd *d, struct answer *a)
@@ -147,12 +177,17 @@ void explain_waiting(struct mosixd *d, const struct requester *who, const struct
 		say(&a, "user", "It is about to end: %s", w->record->end_reason);
 	else if (w->is_barred)
 		say(&a, "user", "It waits until its home admits its user again");
+	else if (w->array && !w->record->held && !w->record->n_after)
+		say_tasks(d, &a, w->array);
 	else if (w->in_line)
 		say_place(d, &a, w->record->job, &need, w->in_line);
-	else if (w->life.state == LIFE_BLOCKED)
+	else if (w->life.state == LIFE_BLOCKED && !parts_are_starting(w))
 		say_blocks(&a, w->record);
 	else
 		say(&a, "turn", "It will try to start soon");
+	if (w->record->nodes > 1 && !w->array)
+		say(&a, NULL, "It holds %u of the %u nodes that it needs", parts_count(w),
+		    w->record->nodes);
 	if (cpu_choice_avoids_lesser(w->record))
 		say_lesser_cpu(d, &a);
 	if (w->problem)

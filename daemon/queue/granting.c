@@ -67,18 +67,24 @@ static int make_view(struct mosixd *d, struct room_view *ret)
 {
 	static struct holder *holders;
 	static size_t holders_max;
+	static struct cards cards;
 	const struct memory_budget budget = memory_budget(d);
 	const uint32_t guests_max = d->admin.block ? 0 : d->config.conf.guests_max;
 	const uint32_t guests = copies_count_foreign(d);
 	struct balance_view cluster;
+	uint64_t held_cards = 0;
 	size_t count = 0;
 
 	if (balancer_view_short(d, &cluster) < 0 ||
 	    ARRAY_RESERVE(holders, holders_max, (size_t)copies_count(d) + 1) < 0)
 		return -ENOMEM;
-	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next) {
 		if (copy_holds_room(c))
 			holders[count++] = describe_holder(c, cluster.off);
+		if (c->state != MOSIX__GUEST_STATE__GUEST_ENDED)
+			held_cards |= c->cards;
+	}
+	cards_from_wire(d->own_info, &cards);
 	*ret = (struct room_view){.now_ms = cluster.now_ms,
 				  .self = cluster.self,
 				  .nodes = cluster.nodes,
@@ -88,7 +94,9 @@ static int make_view(struct mosixd *d, struct room_view *ret)
 				  .memory_mib = budget.total_mib,
 				  .free_memory_mib = budget.free_mib,
 				  .holders = holders,
-				  .holder_count = count};
+				  .holder_count = count,
+				  .cards = &cards,
+				  .held_cards = held_cards};
 	return 0;
 }
 
@@ -131,6 +139,8 @@ static void send_report(struct mosixd *d, uint32_t home, const struct room_repor
 	report.next_uid = r->next_uid;
 	report.fixed_cpus = r->fixed_cpus;
 	report.fixed_mib = r->fixed_mib;
+	report.has_free_cards = r->free_cards != 0;
+	report.free_cards = r->free_cards;
 	report.has_can_park = report.can_park = r->can_park;
 	m.report = &report;
 	(void)node_send(d, home, MOSIX__MSG_TYPE__MSG_ROOM_OFFER, &m.base);
@@ -278,14 +288,18 @@ int granting_on_request(struct mosixd *d, uint32_t from, const Mosix__RoomReques
 	return r;
 }
 
-int granting_take_room(struct mosixd *d, uint32_t home, const Mosix__JobSpec *spec, uint64_t grant,
+int granting_take_room(struct mosixd *d, uint32_t home, Mosix__JobSpec *spec, uint64_t grant,
 		       struct err *e)
 {
 	const struct need need = need_of_spec(spec);
 	struct room_view v;
+	bool has_room;
 
-	if (room_release(room, home, grant) ||
-	    (make_view(d, &v) == 0 && room_admits(room, &v, &need)))
+	spec->has_cards = need.gpus && make_view(d, &v) == 0;
+	spec->cards = spec->has_cards ? room_cards(room, &v, home, grant, &need) : 0;
+	has_room = room_release(room, home, grant) ||
+		   (make_view(d, &v) == 0 && room_admits(room, &v, &need));
+	if (has_room && (!need.gpus || spec->cards))
 		return 0;
 	return err_set(e, -EAGAIN, "%s " PULL_NO_ROOM, node_title(d, d->config.self));
 }

@@ -14,7 +14,7 @@ int granting_new(struct mosixd *d);
 
 /* For the subscriptions. */
 int granting_on_request(struct mosixd *d, uint32_t from, const Mosix__RoomRequest *m);
-int granting_take_room(struct mosixd *d, uint32_t home, const Mosix__JobSpec *spec, uint64_t grant,
+int granting_take_room(struct mosixd *d, uint32_t home, Mosix__JobSpec *spec, uint64_t grant,
 		       struct err *e);
 void granting_count(struct mosixd *d, uint32_t *memory_mib);
 void granting_on_copy_gone(struct copy *c);

@@ -12,13 +12,16 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/need.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
+#include "daemon/queue/arrays.h"
 #include "daemon/queue/deputies.h"
 #include "daemon/queue/turns.h"
+#include "policy/queue/task_ranges.h"
 
 #define AFTER_MAX 1000
 #define RETRIES_MAX 100
@@ -44,6 +47,25 @@ static bool is_oversized(Mosix__JobSpec s)
 	return mosix__job_spec__get_packed_size(&s) > SPEC_BYTES_MAX;
 }
 
+static uint32_t count_tasks(const Mosix__TaskArray *a)
+{
+	return task_ranges_count((struct task_ranges){a->ranges, a->n_ranges});
+}
+
+static bool has_valid_shape(const Mosix__JobStart *m)
+{
+	const Mosix__JobSpec *s = m->spec;
+	const Mosix__QueueOptions *q = s->queue;
+
+	if (q->array && (q->array->base.n_unknown_fields || !count_tasks(q->array) || !s->detach ||
+			 s->restore_file || s->checkpoint_file))
+		return false;
+	if (q->nodes > 1 && (q->nodes > NEED_NODES_MAX || s->home_only || (m->node && *m->node)))
+		return false;
+	return q->gpus <= CARDS_MAX && !(q->gpu_model && strlen(q->gpu_model) >= NEED_MODEL_SIZE) &&
+	       q->n_after_any <= q->n_after && (!q->may_requeue || (s->detach && !s->restore_file));
+}
+
 static int check_options(const Mosix__JobStart *m, struct err *e)
 {
 	const Mosix__JobSpec *s = m->spec;
@@ -51,8 +73,12 @@ static int check_options(const Mosix__JobStart *m, struct err *e)
 
 	if (m->or_home)
 		return err_set(e, -EINVAL, "--queue excludes --or-home; add this node to --on");
-	if (q->base.n_unknown_fields || q->cpus > NEED_CPUS_MAX || q->priority > PRIORITY_MAX ||
-	    q->priority < -PRIORITY_MAX || q->n_after > AFTER_MAX || q->retries > RETRIES_MAX ||
+	if (s->private_mount && q->nodes > 1)
+		return err_set(e, -EINVAL, "the job must stay at home, because %s",
+			       s->private_mount);
+	if (!has_valid_shape(m) || q->base.n_unknown_fields || q->cpus > NEED_CPUS_MAX ||
+	    q->priority > PRIORITY_MAX || q->priority < -PRIORITY_MAX || q->n_after > AFTER_MAX ||
+	    q->retries > RETRIES_MAX ||
 	    (q->retries && (!s->detach || s->recover || s->restore_file)) || s->automatic ||
 	    (s->detach && (s->n_descriptors || is_oversized(*s))) ||
 	    (s->network && s->network->service))
@@ -118,13 +144,54 @@ static int check_cpus(struct mosixd *d, Mosix__JobSpec *s, uint32_t only, struct
 		s->queue->cpus, most);
 }
 
+/* A node whose GPUs are not known counts, like one that is down. */
+static bool may_have_gpus(const struct node *n, const struct need *need)
+{
+	struct node_facts f;
+	struct cards cards;
+
+	if (!need->gpus)
+		return true;
+	if (!node_info(n))
+		return !gossip_io_facts(n, &f) || !f.cpus || f.flags & NODE_HAS_GPUS;
+	cards_from_wire(node_info(n), &cards);
+	return cards_choose(&cards, UINT64_MAX, need) != 0;
+}
+
+/* Refuses a job that would wait for ever for its GPUs or its nodes. */
+static int check_nodes(struct mosixd *d, const Mosix__JobSpec *s, uint32_t only, struct err *e)
+{
+	const struct need need = need_of_spec(s);
+	uint32_t count = 0;
+
+	if (!need.gpus && s->queue->nodes <= 1)
+		return 0;
+	for (struct node *n = nodes_first(d); n; n = n->hh.next)
+		count += node_is_listed(n) &&
+			 (only ? n->number == only : job_spec_allows(s, n->number)) &&
+			 (!count_cpus(n) || count_cpus(n) >= need.cpus) && may_have_gpus(n, &need);
+	if (!count && need.gpus)
+		return err_set(e, -EINVAL,
+			       "no node that the job may run on has %u GPU%s%s%s; mosixctl nodes "
+			       "shows what there is",
+			       need.gpus, need.gpus == 1 ? "" : "s",
+			       *need.gpu_model ? " of the model " : "", need.gpu_model);
+	if (count < s->queue->nodes)
+		return err_set(
+			e, -EINVAL,
+			"only %u of the nodes can take the job; ask for no more with --nodes",
+			count);
+	return 0;
+}
+
 static int set_default_output(Mosix__JobSpec *s, struct err *e)
 {
 	char *name;
 
 	if (!s->detach || s->has_output || s->restore_file)
 		return 0;
-	if (asprintf(&name, "mosix-%s.out", jobid_str(s->job).s) < 0)
+	if (asprintf(&name, "mosix-%s%s.out", jobid_str(s->job).s, s->queue->array ? "_%a" : "") <
+	    0)
 		return err_sys(e, -ENOMEM, "cannot queue the job");
 	s->has_output = true;
 	s->output = (ProtobufCBinaryData){strlen(name), (uint8_t *)name};
@@ -151,6 +218,9 @@ static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
 	if ((!s->detach && client_check_stay(c, e) < 0) ||
 	    job_check_placement(c->d, m, &node, e) < 0 || check_cpus(c->d, s, node, e) < 0 ||
 	    check_after(c->d, s, e) < 0 || waiting_check_limits(c->uid, e) < 0 ||
+	    check_nodes(c->d, s, node, e) < 0 ||
+	    (s->queue->array &&
+	     waiting_charge_tasks(c->uid, count_tasks(s->queue->array), e) < 0) ||
 	    job_set_number(c->d, s, e) < 0 || set_default_output(s, e) < 0)
 		return -EINVAL;
 	w = waiting_add(m, node, &c->process, e);
@@ -214,6 +284,7 @@ void submit_on_written(void *daemon, uint64_t serial, int error)
 		} else {
 			deputy_send_waits(c, x->job->record->job, x->request, false);
 			turns_accept(daemon, x->job);
+			arrays_review(daemon);
 		}
 	}
 }

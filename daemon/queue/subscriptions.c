@@ -5,8 +5,10 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/home/jobs.h"
+#include "daemon/queue/arrays.h"
 #include "daemon/queue/granting.h"
 #include "daemon/queue/parked.h"
+#include "daemon/queue/parts.h"
 #include "daemon/queue/queue.h"
 #include "daemon/queue/submit.h"
 #include "daemon/queue/time_limit.h"
@@ -31,6 +33,7 @@ int queue_new(struct mosixd *d, struct err *e)
 		return err_sys(e, -ENOMEM, "cannot set up the queue");
 	is_set_up = true;
 	turns_recover(d);
+	arrays_recover(d);
 	for (struct job *j = jobs_first(d); j; j = j->hh.next)
 		parked_update(j);
 	return 0;
@@ -55,7 +58,7 @@ static void mark_links(struct mosixd *d)
 
 static void count_jobs(struct mosixd *d, struct job_counts *counts)
 {
-	counts->waiting = turns_count();
+	counts->waiting = (unsigned int)((int)turns_count() + arrays_count_waiting());
 	counts->parked = parked_count();
 }
 
@@ -64,6 +67,8 @@ static void on_sampled(struct mosixd *d)
 	time_limit_tick(d);
 	parked_tick();
 	turns_tick(d);
+	parts_tick(d);
+	arrays_review(d);
 	asking_tick(d);
 	granting_tick(d);
 }
@@ -71,8 +76,15 @@ static void on_sampled(struct mosixd *d)
 static void on_job_ending(struct job *j)
 {
 	time_limit_on_job_ending(j);
+	parts_on_job_ending(j);
 	turns_on_job_ending(j);
 	parked_forget(j);
+}
+
+static void on_job_ended(struct job *j)
+{
+	turns_on_job_ended(j);
+	arrays_on_job_ended(j);
 }
 
 static void on_job_dropped(struct job *j)
@@ -91,6 +103,8 @@ static void find_waiting(struct mosixd *d, uint64_t job, int64_t *ret_uid)
 {
 	const struct waiting_job *w = waiting_find(job);
 
+	if (!w)
+		w = waiting_array_before(job);
 	if (w && w->life.state != LIFE_SUBMITTED)
 		*ret_uid = w->record->uid;
 }
@@ -119,7 +133,7 @@ const struct subscriptions queue_subscriptions = {
 	.job_loaded = time_limit_load,
 	.job_recorded = turns_on_job_recorded,
 	.job_ending = on_job_ending,
-	.job_ended = turns_on_job_ended,
+	.job_ended = on_job_ended,
 	.job_dropped = on_job_dropped,
 	.parking_changed = on_parking_changed,
 	.find_waiting = find_waiting,

@@ -4,6 +4,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <time.h>
 
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -49,9 +50,13 @@ void time_limit_tick(struct mosixd *d)
 	const int64_t now = clock_ms();
 
 	for (struct job *j = jobs_first(d), *next; j; j = next) {
+		const Mosix__QueueOptions *q = j->spec->queue;
+
 		next = j->hh.next;
-		if (j->spec->time_limit)
+		if (j->spec->time_limit && !(q && q->leader))
 			count_time(j, now);
+		if (q && q->kill_at && (uint64_t)time(NULL) >= q->kill_at && !job_has_ended(j))
+			(void)job_signal(j, SIGKILL, NULL);
 	}
 }
 

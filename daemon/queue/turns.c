@@ -15,6 +15,7 @@
 #include "common/net/message.h"
 #include "daemon/base/admission.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/nodes.h"
 #include "daemon/copies/need.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/ended/ended_jobs.h"
@@ -26,6 +27,7 @@
 #include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/dependencies.h"
 #include "daemon/queue/deputies.h"
+#include "daemon/queue/parts.h"
 #include "daemon/queue/variables.h"
 #include "job/container/job_spec.h"
 
@@ -54,13 +56,24 @@ static bool is_listed(const struct waiting_job *w)
 	return life_has(&w->life, LIFE_WAITS);
 }
 
+static bool is_doomed(const struct waiting_job *w)
+{
+	return w->record->has_end_status && (!w->array || w->array->is_over);
+}
+
+static bool is_held_up(const struct waiting_job *w)
+{
+	const Mosix__WaitingJob *m = w->record;
+
+	return m->held || m->n_after || w->is_barred || (m->deputy_pid && !deputies_client(w));
+}
+
 static uint32_t facts_of(const struct waiting_job *w)
 {
 	const Mosix__WaitingJob *m = w->record;
-	const bool is_hindered =
-		m->held || m->n_after || w->is_barred || (m->deputy_pid && !deputies_client(w));
+	const bool is_hindered = is_held_up(w) || w->array || parts_are_starting(w);
 
-	return (m->has_end_status ? LIFE_IF_DOOMED : 0) | (is_hindered ? LIFE_IF_HINDERED : 0) |
+	return (is_doomed(w) ? LIFE_IF_DOOMED : 0) | (is_hindered ? LIFE_IF_HINDERED : 0) |
 	       (m->deputy_pid ? LIFE_IF_HAS_DEPUTY : 0);
 }
 
@@ -69,13 +82,14 @@ static void rest(struct mosixd *d, struct waiting_job *w, double seconds);
 static void line_up(struct mosixd *d, struct waiting_job *w)
 {
 	const Mosix__WaitingJob *m = w->record;
-	const struct line_request rq = {.job = m->job,
-					.need = waiting_need(w),
-					.since_ms = asking_time_ms(m->submitted_ms),
-					.needs_home_cpu = cpu_choice_avoids_lesser(m),
-					.allowed = m->n_allowed ? m->allowed : NULL,
-					.allowed_count = (uint32_t)m->n_allowed};
+	struct line_request rq = {.job = m->job,
+				  .need = waiting_need(w),
+				  .since_ms = asking_time_ms(m->submitted_ms),
+				  .needs_home_cpu = cpu_choice_avoids_lesser(m),
+				  .allowed = m->n_allowed ? m->allowed : NULL,
+				  .allowed_count = (uint32_t)m->n_allowed};
 
+	parts_fill_request(w, &rq);
 	w->needs_home_cpu = rq.needs_home_cpu;
 	w->in_line = asking_add(d, &rq);
 	if (!w->in_line)
@@ -103,6 +117,9 @@ static bool step(struct mosixd *d, struct waiting_job *w, enum life_event event)
 	ev_timer_stop(d->loop, &w->timer);
 	if (w->life.state != LIFE_CALLED && w->life.state != LIFE_TRYING)
 		asking_decline(d, &w->grant);
+	if (w->life.state != LIFE_QUEUED && w->life.state != LIFE_CALLED &&
+	    w->life.state != LIFE_TRYING && (w->life.state != LIFE_BLOCKED || is_held_up(w)))
+		parts_release(d, w);
 	if (before.state == LIFE_DOOMED)
 		DL_DELETE(doomed, w);
 	listed += is_listed(w);
@@ -147,8 +164,32 @@ static void review_barred(struct mosixd *d)
 	}
 }
 
+static void give_up_parts(struct mosixd *d, struct waiting_job *w, double seconds)
+{
+	w->in_line = asking_remove(d, w->in_line);
+	parts_release(d, w);
+	step(d, w, LIFE_ON_CHANGED);
+	rest(d, w, seconds);
+}
+
+/* A job that never ends may be in the way of the last nodes, or one of them may be down. */
+static void review_parts(struct mosixd *d)
+{
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next) {
+		struct waiting_job *w =
+			j->spec->queue ? waiting_find(j->spec->queue->leader) : NULL;
+
+		if (!w || !parts_count(w) || j->life.is_killed || w->life.state == LIFE_TRYING)
+			continue;
+		if (parts_are_overdue(w) || !node_is_reachable(nodes_find(d, j->copy.node)) ||
+		    (w->in_line && !asking_explain(w->in_line).node))
+			give_up_parts(d, w, SHORTAGE_SECONDS);
+	}
+}
+
 void turns_tick(struct mosixd *d)
 {
+	review_parts(d);
 	if (has_barred)
 		review_barred(d);
 	if (!cpu_choice_update(d))
@@ -182,9 +223,10 @@ unsigned int turns_count(void)
 /* ------------------------------------------------------------------ ends */
 
 /* Stands in for a request that cannot be read, so that its user still learns of the end. */
-static Mosix__JobSpec *make_bare_spec(const Mosix__WaitingJob *m)
+static Mosix__JobSpec *make_bare_spec(const struct waiting_job *w)
 {
-	Mosix__QueueOptions options = MOSIX__QUEUE_OPTIONS__INIT;
+	const Mosix__WaitingJob *m = w->record;
+	Mosix__QueueOptions options = waiting_options(w);
 	Mosix__JobSpec s = MOSIX__JOB_SPEC__INIT;
 
 	s.queue = &options;
@@ -200,7 +242,7 @@ static Mosix__JobSpec *make_bare_spec(const Mosix__WaitingJob *m)
 static int end_now(struct mosixd *d, struct waiting_job *w)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *m = waiting_request(w);
-	Mosix__JobSpec *spec = m ? steal_ptr(m->spec) : make_bare_spec(w->record);
+	Mosix__JobSpec *spec = m ? steal_ptr(m->spec) : make_bare_spec(w);
 	int r = -ENOMEM;
 
 	ends_under_way++;
@@ -229,12 +271,13 @@ static void end_doomed(struct ev_loop *loop, struct ev_timer *timer, int revents
 
 static void doom(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
 {
-	if (w->record->has_end_status)
-		return;
-	w->record->has_end_status = true;
-	w->record->end_status = status;
-	w->record->end_reason = strdup(why);
-	step(d, w, LIFE_ON_DOOM);
+	if (!w->record->has_end_status) {
+		w->record->has_end_status = true;
+		w->record->end_status = status;
+		w->record->end_reason = strdup(why ? why : "");
+	}
+	if (is_doomed(w))
+		step(d, w, LIFE_ON_DOOM);
 }
 
 void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why)
@@ -259,7 +302,7 @@ static void on_deputy_died(struct mosixd *d, struct waiting_job *w)
 
 /* ------------------------------------------------------------------ --after */
 
-enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
+enum job_outcome turns_known_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
 {
 	const struct waiting_job *w = waiting_find(job);
 	const struct job *j = jobs_find(d, job);
@@ -277,28 +320,50 @@ enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
 	return r ? OUTCOME_SUCCESS : OUTCOME_FAILURE;
 }
 
-static void tell_dependants(struct mosixd *d, uint64_t job, enum job_outcome outcome)
+enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid)
 {
+	const enum job_outcome outcome = turns_known_outcome(d, job, uid);
+	const struct waiting_job *array =
+		outcome == OUTCOME_UNKNOWN ? waiting_array_before(job) : NULL;
+
+	return array && (!uid || uid == array->record->uid) ? OUTCOME_OPEN : outcome;
+}
+
+/* Removes @job from the list. Returns true if it was there. */
+static bool strike(uint64_t *list, size_t *count, uint64_t job)
+{
+	const size_t before = *count;
+
+	*count = 0;
+	for (size_t i = 0; i < before; i++)
+		if (list[i] != job)
+			list[(*count)++] = list[i];
+	return *count != before;
+}
+
+void turns_tell_dependants(struct mosixd *d, uint64_t job)
+{
+	const enum job_outcome outcome = turns_outcome(d, job, 0);
 	bool was_awaited = false;
 	struct waiting_job *w;
 	struct err e;
 
-	err_set(&e, 0, "it did not run, because job %s %s", jobid_str(job).s,
-		outcome == OUTCOME_FAILURE ? "has failed" : "has ended with an unknown status");
 	while (outcome != OUTCOME_OPEN && (w = dependencies_take(job))) {
 		Mosix__WaitingJob *m = w->record;
-		size_t kept = 0;
 
-		if (outcome != OUTCOME_SUCCESS) {
+		if (!strike(m->after_any, &m->n_after_any, job) && outcome != OUTCOME_SUCCESS) {
+			err_set(&e, 0, "it did not run, because job %s %s", jobid_str(job).s,
+				outcome == OUTCOME_FAILURE ? "has failed"
+							   : "has ended with an unknown status");
 			dependencies_remove(w);
 			doom(d, w, EXIT_FAILED << 8, e.text); /* as the next daemon would */
 			continue;
 		}
-		for (size_t i = 0; i < m->n_after; i++)
-			if (m->after[i] != job)
-				m->after[kept++] = m->after[i];
-		m->n_after = kept;
-		was_awaited = true;
+		(void)strike(m->after, &m->n_after, job);
+		if (outcome == OUTCOME_SUCCESS)
+			was_awaited = true;
+		else
+			waiting_save(w);
 		step(d, w, LIFE_ON_CHANGED);
 	}
 	if (was_awaited)
@@ -325,8 +390,8 @@ int turns_watch(struct mosixd *d, struct waiting_job *w)
 		waiting_save(w);
 	}
 	r = dependencies_add(w);
-	for (size_t i = 0; i < kept; i++)
-		tell_dependants(d, m->after[i], turns_outcome(d, m->after[i], 0));
+	for (size_t i = kept; i-- > 0;)
+		turns_tell_dependants(d, m->after[i]);
 	return r == 0 && m->deputy_pid ? deputies_add(d, w, on_deputy_died) : r;
 }
 
@@ -339,7 +404,7 @@ void turns_accept(struct mosixd *d, struct waiting_job *w)
 /* A job names only lower numbers in --after, so those have their states already. */
 static void recover(struct mosixd *d, struct waiting_job *w)
 {
-	const enum job_outcome outcome = turns_outcome(d, w->record->job, 0);
+	const enum job_outcome outcome = turns_known_outcome(d, w->record->job, 0);
 	struct job *j = jobs_find(d, w->record->job);
 	int r;
 
@@ -415,9 +480,11 @@ static int make_try(struct mosixd *d, struct waiting_job *w, struct client *c, M
 
 	if (!m)
 		return err_set(e, -EBADMSG, "its record in " QUEUE_FILE " cannot be read");
+	if (parts_are_missing(w))
+		return err_set(e, -EAGAIN, "it has lost one of its nodes");
 	if (c && bind_request(w, m->spec, e) < 0)
 		return -EINVAL;
-	if (variables_set(m->spec) < 0)
+	if (variables_set(m->spec) < 0 || parts_describe(d, w, turn.node, m->spec) < 0)
 		return err_sys(e, -ENOMEM, "cannot describe the job");
 	return job_start_granted(d, c, m, bundle, &turn, e);
 }
@@ -459,6 +526,28 @@ static void start(struct mosixd *d, struct waiting_job *w, struct client *c, Mos
 	}
 }
 
+/* The job gives up its other parts too, and fails if that happens too often. */
+static void fail_part(struct mosixd *d, struct waiting_job *w, uint32_t node, const char *why)
+{
+	set_problem(w, why);
+	asking_pause(d, node, w->record->uid);
+	if (++w->failed_starts < FAILED_STARTS_MAX)
+		give_up_parts(d, w, FIRST_REST_SECONDS * (1u << w->failed_starts));
+	else
+		turns_end(d, w, EXIT_FAILED << 8, why);
+}
+
+static void add_part(struct mosixd *d, struct waiting_job *w, struct grant_ref grant)
+{
+	struct err e;
+
+	w->in_line = asking_remove(d, w->in_line);
+	if (parts_add(d, w, grant, &e) < 0)
+		fail_part(d, w, grant.node, e.text);
+	else
+		step(d, w, LIFE_ON_CHANGED);
+}
+
 void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref grant)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
@@ -469,6 +558,10 @@ void turns_on_granted(struct mosixd *d, struct waiting_job *w, struct grant_ref 
 		return;
 	}
 	FAIL_POINT("queue/granted");
+	if (parts_are_missing(w)) {
+		add_part(d, w, grant);
+		return;
+	}
 	w->grant = grant;
 	step(d, w, LIFE_ON_GRANTED);
 	if (w->life.state == LIFE_CALLED) {
@@ -513,10 +606,13 @@ static struct waiting_job *find_started(const struct job *j)
 
 void turns_on_job_recorded(struct job *j)
 {
-	struct waiting_job *w = find_started(j);
+	struct waiting_job *w = find_started(j), *leader = parts_on_job_recorded(j);
 
+	if (leader)
+		step(j->d, leader, LIFE_ON_CHANGED);
 	if (!w || !job_is_under_way(j))
 		return;
+	parts_release(j->d, w);
 	if (w->grant.node == j->copy.node) {
 		const int64_t waited_ms = clock_ms() - asking_time_ms(w->record->submitted_ms);
 
@@ -526,7 +622,7 @@ void turns_on_job_recorded(struct job *j)
 	asking_decline(j->d, &w->grant);
 	w->failed_starts = 0;
 	free(steal_ptr(w->problem));
-	if (!job_spec_has_retries(j->spec)) {
+	if (!job_spec_has_retries(j->spec) && !w->record->may_requeue) {
 		turns_forget(j->d, w);
 	} else if (w->record->tries <= j->spec->queue->tries) {
 		w->record->tries = j->spec->queue->tries + 1;
@@ -545,6 +641,9 @@ void turns_on_job_ending(struct job *j)
 		j->end.returns = w->failed_starts < FAILED_STARTS_MAX;
 		asking_pause(j->d, w->grant.node, j->spec->uid);
 		set_problem(w, j->end.reason);
+	} else if (j->spec->queue->requeues) {
+		j->end.returns = true;
+		w->record->retries++;
 	} else if ((j->end.status || j->end.lost) && job_spec_has_retries(j->spec)) {
 		j->end.returns = true;
 		w->record->tries = j->spec->queue->tries + 1;
@@ -561,14 +660,17 @@ void turns_on_job_ending(struct job *j)
 
 void turns_on_job_ended(struct job *j)
 {
-	struct waiting_job *w = waiting_find(j->id);
+	struct waiting_job *w = waiting_find(j->id), *leader = parts_on_job_ended(j);
 
+	if (leader && leader->life.state != LIFE_TRYING)
+		fail_part(j->d, leader, j->copy.node,
+			  *j->end.reason ? j->end.reason : "a part of it has ended");
 	/* While the daemon starts, turns_recover() will find the end. */
 	if (j->end.returns || !daemon_state)
 		return;
 	if (w)
 		turns_forget(j->d, w);
-	tell_dependants(j->d, j->id, turns_outcome(j->d, j->id, 0));
+	turns_tell_dependants(j->d, j->id);
 }
 
 void turns_on_job_dropped(struct job *j)

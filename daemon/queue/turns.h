@@ -18,6 +18,10 @@ enum job_outcome { OUTCOME_OPEN, OUTCOME_SUCCESS, OUTCOME_FAILURE, OUTCOME_UNKNO
 
 /* Says how @job has ended, as far as @uid may know. */
 enum job_outcome turns_outcome(struct mosixd *d, uint64_t job, uint32_t uid);
+/* The same, but a task that has yet to become a job is unknown. */
+enum job_outcome turns_known_outcome(struct mosixd *d, uint64_t job, uint32_t uid);
+/* Lets the jobs that wait for the end of @job go on, or fail. */
+void turns_tell_dependants(struct mosixd *d, uint64_t job);
 /* True unless @w is a running or starting job at present, or is not yet accepted. */
 bool turns_is_waiting(struct mosixd *d, const struct waiting_job *w);
 
@@ -33,7 +37,10 @@ int turns_watch(struct mosixd *d, struct waiting_job *w);
 void turns_accept(struct mosixd *d, struct waiting_job *w);
 /* Applies a change of w->record, and saves it. */
 void turns_update(struct mosixd *d, struct waiting_job *w);
-/* Ends the job with the wait(2) @status. That happens soon, or when it comes back from a try. */
+/*
+ * Ends the job with the wait(2) @status, unless it has one already. That happens soon, or when it
+ * comes back from a try, or when the tasks of an array have ended.
+ */
 void turns_end(struct mosixd *d, struct waiting_job *w, uint32_t status, const char *why);
 /* Frees @w without a report to anybody. */
 void turns_forget(struct mosixd *d, struct waiting_job *w);

@@ -2,6 +2,7 @@
 /* Edits the environment in a job's description; see variables.h. */
 #include "daemon/queue/variables.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +10,10 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "common/cleanup.h"
+#include "common/config/settings.h"
 #include "common/job_id.h"
+#include "daemon/cluster/nodes.h"
 
 /* @prefix is "NAME=". */
 static void unset(Mosix__JobSpec *s, const char *prefix)
@@ -48,12 +52,52 @@ static int set_number(Mosix__JobSpec *s, const char *prefix, uint64_t value)
 
 int variables_set(Mosix__JobSpec *s)
 {
-	int r = set(s, "MOSIX_JOB=", jobid_str(s->job).s);
+	const Mosix__QueueOptions *q = s->queue;
+	int r = set(s, "MOSIX_JOB=", jobid_str(q->leader ? q->leader : s->job).s);
 
 	if (r == 0)
-		r = set_number(s, "MOSIX_CPUS=", s->queue->cpus);
+		r = set_number(s, "MOSIX_CPUS=", q->cpus);
 	unset(s, "MOSIX_MEMORY_MIB=");
 	if (r == 0 && s->memory_hint)
 		r = set_number(s, "MOSIX_MEMORY_MIB=", s->memory_hint >> 20);
+	if (r == 0 && q->array_job)
+		r = set(s, "MOSIX_ARRAY=", jobid_str(q->array_job).s);
+	if (r == 0 && q->array_job)
+		r = set_number(s, "MOSIX_INDEX=", q->task_index);
+	if (r == 0 && q->tries)
+		r = set_number(s, "MOSIX_RESTARTS=", q->tries);
 	return r;
+}
+
+int variables_set_part(Mosix__JobSpec *s, const char *key)
+{
+	return variables_set(s) < 0 ? -ENOMEM : set(s, "MOSIX_RSH_KEY=", key);
+}
+
+/* Has a line for each CPU, which all MPIs understand. */
+static int set_node_file(Mosix__JobSpec *s, const struct node *const *nodes, size_t count)
+{
+	size_t size;
+	FILE *f = open_memstream(&s->node_file, &size);
+
+	for (size_t i = 0; f && i < count; i++)
+		for (uint32_t cpu = 0; cpu < s->queue->cpus; cpu++)
+			fprintf(f, "%s\n", node_title(nodes[i]->d, nodes[i]->number));
+	return f && fclose(f) == 0 ? set(s, "MOSIX_NODE_FILE=", CONF_NODE_FILE) : -ENOMEM;
+}
+
+int variables_set_nodes(Mosix__JobSpec *s, const struct node *const *nodes, size_t count,
+			const char *key)
+{
+	_cleanup_free_ char *list = NULL;
+	size_t size;
+	FILE *f = open_memstream(&list, &size);
+
+	for (size_t i = 0; f && i < count; i++)
+		fprintf(f, "%s%s=%s", i ? "," : "", node_title(nodes[i]->d, nodes[i]->number),
+			inet_ntoa(nodes[i]->addr));
+	if (!f || fclose(f) != 0 || set(s, "MOSIX_RSH_NODES=", list) < 0 ||
+	    set_node_file(s, nodes, count) < 0)
+		return -ENOMEM;
+	return set(s, "MOSIX_RSH_KEY=", key);
 }

@@ -3,6 +3,9 @@
 #include "daemon/queue/waiting.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <utlist.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -17,6 +20,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/queue/samples.h"
+#include "policy/queue/task_ranges.h"
 
 #define HOME_JOBS_MAX 1000000u
 #define HOME_BYTES_MAX (1024u << 20)
@@ -24,6 +28,8 @@
 #define USER_BYTES_MAX (256u << 20)
 #define DEPENDENCY_BYTES 48 /* in memory, for each job of --after */
 #define NODE_BYTES 8        /* and for each node of --on */
+#define TASKS_PER_MS 10     /* no user can use up the job numbers faster than by single jobs */
+#define TASKS_BURST_MS 100000
 
 struct queue_user {
 	uint32_t uid;
@@ -31,11 +37,13 @@ struct queue_user {
 	size_t job_bytes;
 	size_t counted_bytes; /* its part of total_bytes */
 	struct samples samples;
+	int64_t tasks_until_ms; /* see waiting_charge_tasks() */
 	UT_hash_handle hh;
 };
 
 static struct ledger *ledger;
 static struct waiting_job *table;
+static struct task_array *arrays;
 static struct queue_user *users;
 static size_t total_bytes;
 static uint64_t *successes; /* those in the ledger, while it is read */
@@ -95,10 +103,56 @@ unsigned int waiting_count_user(uint32_t uid)
 	return u ? u->jobs : 0;
 }
 
+struct task_array *waiting_first_array(void)
+{
+	return arrays;
+}
+
+struct waiting_job *waiting_array_before(uint64_t job)
+{
+	for (const struct task_array *a = arrays; a; a = a->next) {
+		const Mosix__WaitingJob *m = a->job->record;
+		const uint64_t position = job - m->job - 1;
+
+		if (position >= m->next_task && position < a->count &&
+		    !array_has_id(m->skipped_tasks, m->n_skipped_tasks, (uint32_t)position))
+			return a->job;
+	}
+	return NULL;
+}
+
+static struct task_ranges ranges_of(const Mosix__WaitingJob *m)
+{
+	return (struct task_ranges){m->task_ranges, m->n_task_ranges};
+}
+
+/* Allocates a job for @record, with its task_array behind it if it needs one. */
+static struct waiting_job *waiting_job_new(const Mosix__WaitingJob *record)
+{
+	return calloc(1, sizeof(struct waiting_job) +
+				 (record && record->n_task_ranges ? sizeof(struct task_array) : 0));
+}
+
+static void add_array(struct waiting_job *w)
+{
+	struct task_array *a = w->array = (struct task_array *)(w + 1);
+
+	a->job = w;
+	a->count = task_ranges_count(ranges_of(w->record));
+	mosix__task_array__init(&a->wire);
+	a->wire.has_limit = a->wire.has_ended = a->wire.has_failed = true;
+	a->wire.ranges = w->record->task_ranges;
+	a->wire.n_ranges = w->record->n_task_ranges;
+	a->wire.limit = w->record->task_limit;
+	DL_APPEND(arrays, a);
+}
+
 /* Takes @record. */
 static void insert(struct queue_user *u, struct waiting_job *w, Mosix__WaitingJob *record)
 {
 	w->record = record;
+	if (record->n_task_ranges)
+		add_array(w);
 	w->bytes = (uint32_t)(mosix__waiting_job__get_packed_size(record) +
 			      record->n_after * DEPENDENCY_BYTES + record->n_allowed * NODE_BYTES);
 	HASH_ADD_KEYPTR(hh, table, &record->job, sizeof(record->job), w);
@@ -115,6 +169,10 @@ static void drop(struct waiting_job *w)
 	u->jobs--;
 	u->job_bytes -= w->bytes;
 	recount(u);
+	if (w->array) {
+		DL_DELETE(arrays, w->array);
+		free(w->array->open);
+	}
 	msg_free(w->record);
 	free(w->problem);
 	free(w);
@@ -226,7 +284,8 @@ static void take_record(const struct mosixd *d, Mosix__QueueRecord *m)
 			jobid_str(m->job->job).s);
 	} else if (m->job) {
 		u = or_abort(get_user(m->job->uid));
-		insert(u, or_abort(calloc(1, sizeof(struct waiting_job))), steal_ptr(m->job));
+		insert(u, or_abort(waiting_job_new(m->job)), m->job);
+		m->job = NULL;
 	}
 }
 
@@ -303,6 +362,39 @@ int waiting_check_limits(uint32_t uid, struct err *e)
 	return 0;
 }
 
+int waiting_charge_tasks(uint32_t uid, uint32_t count, struct err *e)
+{
+	struct queue_user *u = get_user(uid);
+	const int64_t now = clock_ms();
+	const int64_t until = u ? MAX(u->tasks_until_ms, now) + count / TASKS_PER_MS : INT64_MAX;
+
+	if (until - now > TASKS_BURST_MS)
+		return err_set(e, -EAGAIN,
+			       "you have just submitted a million tasks; try again in a minute");
+	u->tasks_until_ms = until;
+	return 0;
+}
+
+static void record_options(Mosix__WaitingJob *m, const Mosix__QueueOptions *q)
+{
+	m->has_gpus = q->gpus != 0;
+	m->gpus = q->gpus;
+	m->gpu_model = q->gpu_model;
+	m->has_nodes = q->nodes > 1;
+	m->nodes = q->nodes;
+	m->has_may_requeue = m->may_requeue = q->may_requeue;
+	m->n_after = q->n_after;
+	m->after = q->after;
+	m->n_after_any = q->n_after_any;
+	m->after_any = q->after_any;
+	if (!q->array)
+		return;
+	m->has_task_limit = m->has_next_task = m->has_failed_tasks = m->has_failed_status = true;
+	m->task_limit = q->array->limit;
+	m->task_ranges = q->array->ranges;
+	m->n_task_ranges = q->array->n_ranges;
+}
+
 static Mosix__WaitingJob *make_record(const Mosix__JobSpec *s, uint32_t node)
 {
 	const struct need need = need_of_spec(s);
@@ -326,8 +418,7 @@ static Mosix__WaitingJob *make_record(const Mosix__JobSpec *s, uint32_t node)
 	m.name = s->name;
 	m.command = command;
 	m.cwd = s->cwd;
-	m.n_after = s->queue->n_after;
-	m.after = s->queue->after;
+	record_options(&m, s->queue);
 	m.has_any_cpu = m.any_cpu = job_spec_cpu_need(s) == CPU_NEED_NOTHING;
 	m.n_allowed = node ? 1 : s->n_allowed;
 	m.allowed = node ? &node : s->allowed;
@@ -338,7 +429,7 @@ struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
 				const struct process *deputy, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__WaitingJob *record = make_record(m->spec, node);
-	_cleanup_free_ struct waiting_job *w = calloc(1, sizeof(*w));
+	_cleanup_free_ struct waiting_job *w = waiting_job_new(record);
 	struct queue_user *u = get_user(m->spec->uid);
 	Mosix__SampleRequest *sample;
 
@@ -358,6 +449,26 @@ struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
 	return steal_ptr(w);
 }
 
+struct waiting_job *waiting_add_task(const struct waiting_job *w, uint32_t position)
+{
+	_cleanup_free_ struct waiting_job *task = waiting_job_new(NULL);
+	struct queue_user *u = find_user(w->record->uid);
+	Mosix__WaitingJob m = *w->record, *record;
+
+	m.job += 1 + position;
+	m.has_array_job = m.has_task_index = true;
+	m.array_job = w->record->job;
+	m.task_index = task_ranges_index(ranges_of(w->record), position);
+	m.n_task_ranges = m.n_skipped_tasks = m.n_after_any = 0;
+	record = task ? msg_copy(&m.base) : NULL;
+	if (!record)
+		return NULL;
+	samples_hold(&u->samples, record->sample);
+	append_job(record);
+	insert(u, task, record);
+	return steal_ptr(task);
+}
+
 Mosix__QueueOptions waiting_options(const struct waiting_job *w)
 {
 	Mosix__QueueOptions m = MOSIX__QUEUE_OPTIONS__INIT;
@@ -373,6 +484,16 @@ Mosix__QueueOptions waiting_options(const struct waiting_job *w)
 	m.has_priority_by_root = m.priority_by_root = w->record->priority_by_root;
 	m.n_after = w->record->n_after;
 	m.after = w->record->after;
+	m.has_gpus = w->record->has_gpus;
+	m.gpus = w->record->gpus;
+	m.gpu_model = w->record->gpu_model;
+	m.has_nodes = w->record->has_nodes;
+	m.nodes = w->record->nodes;
+	m.has_may_requeue = m.may_requeue = w->record->may_requeue;
+	m.has_array_job = m.has_task_index = w->record->has_array_job;
+	m.array_job = w->record->array_job;
+	m.task_index = w->record->task_index;
+	m.array = w->array ? &w->array->wire : NULL;
 	return m;
 }
 
@@ -380,13 +501,51 @@ struct need waiting_need(const struct waiting_job *w)
 {
 	const Mosix__WaitingJob *m = w->record;
 
-	return (struct need){.uid = m->uid,
-			     .cpus = m->cpus,
-			     .memory_mib = m->memory_mib,
-			     .limit_s = m->time_limit,
-			     .priority = m->priority,
-			     .rank = m->rank,
-			     .job_class = m->job_class};
+	return need_from_wire(&(Mosix__Need){.uid = m->uid,
+					     .cpus = m->cpus,
+					     .memory_mib = m->memory_mib,
+					     .limit_s = m->time_limit,
+					     .priority = m->priority,
+					     .rank = m->rank,
+					     .job_class = m->job_class,
+					     .gpus = m->gpus,
+					     .gpu_model = m->gpu_model});
+}
+
+/* Replaces each %a in the name of the output by @word. Returns false if memory runs out. */
+static bool name_output(Mosix__JobSpec *s, const char *word)
+{
+	char *name = NULL;
+	size_t len = 0;
+	FILE *f = open_memstream(&name, &len);
+
+	for (size_t i = 0; f && i < s->output.len; i++) {
+		const bool is_mark = i + 1 < s->output.len && !memcmp(s->output.data + i, "%a", 2);
+
+		if (is_mark)
+			fputs(word, f);
+		else
+			fputc(s->output.data[i], f);
+		i += is_mark;
+	}
+	if (!f || fclose(f) != 0)
+		return false;
+	free(s->output.data);
+	s->output = (ProtobufCBinaryData){len, (uint8_t *)name};
+	return true;
+}
+
+/* An array and its tasks share one request. Only the array runs its --on-end command. */
+static bool fit_to_task(Mosix__JobSpec *s, const struct waiting_job *w)
+{
+	char index[16];
+
+	if (w->array)
+		return name_output(s, "end");
+	s->job = w->record->job;
+	free(steal_ptr(s->on_end));
+	snprintf(index, sizeof(index), "%u", w->record->task_index);
+	return name_output(s, index);
 }
 
 Mosix__JobStart *waiting_request(const struct waiting_job *w)
@@ -395,7 +554,7 @@ Mosix__JobStart *waiting_request(const struct waiting_job *w)
 		samples_expand(&find_user(w->record->uid)->samples, w->record);
 	const Mosix__QueueOptions options = waiting_options(w);
 
-	if (!m || !m->spec)
+	if (!m || !m->spec || ((w->array || w->record->array_job) && !fit_to_task(m->spec, w)))
 		return NULL;
 	msg_free(m->spec->queue);
 	m->spec->queue = msg_copy(&options.base);

@@ -18,9 +18,23 @@
 
 #define QUEUE_FILE CONF_STATE "/queue"
 
+/* What a waiting job has if it is an array (arrays.h). */
+struct task_array {
+	struct waiting_job *job;
+	Mosix__TaskArray wire; /* borrows from the job's record */
+	uint32_t count;        /* of its tasks */
+	struct task_array *prev, *next;
+
+	/* arrays.c owns the rest. */
+	uint32_t *open; /* the positions of the tasks that are jobs, and have not ended */
+	size_t open_count, open_max;
+	bool is_over; /* all tasks have ended */
+};
+
 struct waiting_job {
 	Mosix__WaitingJob *record;
-	uint32_t bytes; /* that count against its user's limit */
+	struct task_array *array; /* or NULL */
+	uint32_t bytes;           /* that count against its user's limit */
 	UT_hash_handle hh;
 
 	/* turns.c owns the rest. */
@@ -32,6 +46,8 @@ struct waiting_job {
 	struct line_job *in_line;        /* in LIFE_QUEUED */
 	bool needs_home_cpu;             /* as the line was told */
 	struct grant_ref grant;          /* until the job runs */
+	struct held_parts *parts;        /* see parts.h; or NULL */
+	uint32_t overdue_holds;          /* how often it has given its parts up */
 	struct dependency *after;        /* see dependencies.h */
 	struct ev_timer timer;           /* ends LIFE_CALLED and LIFE_RESTING */
 	struct waiting_job *prev, *next; /* in LIFE_DOOMED */
@@ -45,10 +61,13 @@ void waiting_close(void);
 int waiting_disk_error(void);
 
 struct waiting_job *waiting_find(uint64_t job);
-/* The jobs follow in the order of their numbers. */
+/* The jobs follow in the order of their numbers, except for the tasks of arrays. */
 struct waiting_job *waiting_first(void);
 unsigned int waiting_count(void);
 unsigned int waiting_count_user(uint32_t uid);
+struct task_array *waiting_first_array(void);
+/* Returns the array in which @job is a task that has yet to become a job, or NULL. */
+struct waiting_job *waiting_array_before(uint64_t job);
 
 /* Returns 0 if @uid may add a job, or -EAGAIN with @e set. */
 int waiting_check_limits(uint32_t uid, struct err *e);
@@ -58,6 +77,10 @@ int waiting_check_limits(uint32_t uid, struct err *e);
  */
 struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
 				const struct process *deputy, struct err *e);
+/* Returns 0, or -EAGAIN with @e set if @uid takes job numbers for tasks too quickly. */
+int waiting_charge_tasks(uint32_t uid, uint32_t count, struct err *e);
+/* Adds a task of the array @w as a job. Returns NULL if memory runs out. */
+struct waiting_job *waiting_add_task(const struct waiting_job *w, uint32_t position);
 /* Writes the changes of w->record within a second. */
 void waiting_save(const struct waiting_job *w);
 /* Does that at one stroke for all records from whose `after` the caller removes @job. */

@@ -182,6 +182,7 @@ const struct node_facts *sample_facts(struct mosixd *d)
 
 	PUBLISH(d, count_jobs, d, &n);
 	s->facts.flags = s->flags | (d->own_info->criu_problem ? NODE_NO_MOVES : 0);
+	s->facts.flags |= d->own_info->n_gpus ? NODE_HAS_GPUS : 0;
 	s->facts.flags |= s->is_starved ? NODE_MEMORY_LOW : 0;
 	s->facts.speed = sample_speed(d);
 	s->facts.runnable = s->views.leaving;

@@ -6,7 +6,9 @@
 #include "daemon/tunnels/tunnel.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -27,7 +29,7 @@
 #define FULL_LINK_SECONDS 0.01
 
 struct tunnel_key {
-	uint64_t number; /* given by home */
+	uint64_t number; /* given by the end that has opened it */
 	uint32_t peer;
 	uint32_t at_home; /* this is the client's end */
 };
@@ -244,9 +246,53 @@ static struct tunnel *tunnel_new(struct mosixd *d, const struct tunnel_key *key,
 	return t;
 }
 
+static uint64_t last_number;
+
+void tunnel_open_home(const struct copy *c, uid_t uid, Mosix__Caller *caller, int fd)
+{
+	const struct tunnel_key key = {++last_number, jobid_home(c->key.job), true};
+	Mosix__TunnelOpen m = MOSIX__TUNNEL_OPEN__INIT;
+
+	m.has_job = m.has_gen = m.has_number = m.has_uid = true;
+	m.job = c->key.job;
+	m.gen = (uint32_t)c->key.gen;
+	m.number = key.number;
+	m.uid = uid;
+	m.caller = caller;
+	if (!node_conn(c->d, key.peer) || !has_room(c->d, uid) ||
+	    node_send(c->d, key.peer, MOSIX__MSG_TYPE__MSG_TUNNEL_OPEN, &m.base) < 0)
+		fd_close(fd);
+	else if (!tunnel_new(c->d, &key, uid, fd))
+		send_reset(c->d, &key);
+}
+
+static int connect_to_daemon(struct mosixd *d, const struct tunnel_key *key,
+			     const Mosix__TunnelOpen *m)
+{
+	const struct job *j = jobs_find(d, m->job);
+	_cleanup_fd_ int client = -1;
+	int ends[2];
+
+	if (jobid_home(m->job) != d->config.self || m->caller->n_rlimits != RLIM_NLIMITS ||
+	    m->caller->n_groups > NGROUPS_MAX || !m->has_uid || m->uid == (uid_t)-1 ||
+	    find_tunnel(d, key))
+		return -EPROTO;
+	/* A job that home has given up may still run somewhere. */
+	if (!j || job_has_ended(j) || j->copy.node != key->peer || !has_room(d, m->uid) ||
+	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) < 0) {
+		send_reset(d, key);
+		return 0;
+	}
+	client = ends[1];
+	if (tunnel_new(d, key, m->uid, ends[0]))
+		PUBLISH(d, client_away, d, m, &client);
+	else
+		send_reset(d, key);
+	return 0;
+}
+
 void tunnel_open(const struct job *j, int fd)
 {
-	static uint64_t last_number;
 	const struct tunnel_key key = {++last_number, j->copy.node, true};
 	Mosix__TunnelOpen m = MOSIX__TUNNEL_OPEN__INIT;
 	struct tcp_port port;
@@ -293,6 +339,8 @@ int tunnels_on_open(struct mosixd *d, uint32_t from, const Mosix__TunnelOpen *m)
 	const struct copy *c = copies_find(d, m->job, m->gen);
 	struct tcp_port port;
 
+	if (m->caller)
+		return connect_to_daemon(d, &key, m);
 	if (jobid_home(m->job) != from || m->port.len != sizeof(port) || !m->has_uid ||
 	    m->uid == (uid_t)-1 || find_tunnel(d, &key))
 		return -EPROTO;

@@ -535,6 +535,11 @@ static int settle_on_node(struct container *c, const struct container_trees *t, 
 
 	if (r == 0 && t->hosts)
 		r = write_file(CONTAINER_DIR "/hosts", t->hosts, strlen(t->hosts));
+	if (r == 0 && t->node_file)
+		r = mkdir_p(CONTAINER_DIR "/ext" CONF_RUN, 0755);
+	if (r == 0 && t->node_file)
+		r = write_file(CONTAINER_DIR "/ext" CONF_NODE_FILE, t->node_file,
+			       strlen(t->node_file));
 	if (r < 0)
 		return err_sys(e, r, "cannot give the job its node's devices and names");
 	return t->hosts ? build_bind(c, "hosts", CONTAINER_DIR "/hosts", HOSTS_FILE, false, e) : 0;

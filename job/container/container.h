@@ -117,6 +117,7 @@ struct container_trees {
 	const char *resolver_path, *resolver;
 	bool has_node_devices; /* see node_devices.h */
 	const char *hosts;     /* the text of its /etc/hosts; or NULL for home's file */
+	const char *node_file; /* the text of CONF_NODE_FILE, or NULL */
 	const char *scratch;   /* the node's folder for --scratch; or NULL */
 	bool bound_to_home;    /* the job gets this node's /dev, and shares as below */
 	bool shares_run;       /* it gets home's /run/lock and the /run/user directory of @uid */

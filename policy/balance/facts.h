@@ -21,6 +21,7 @@ enum node_flag {
 	NODE_MEMORY_LOW = 1 << 4, /* below its own memory threshold */
 	NODE_NO_BALANCE = 1 << 5, /* balance off */
 	NODE_FULL = 1 << 6,       /* has reached its limit of guests */
+	NODE_HAS_GPUS = 1 << 7,
 	/* Gossip uses bits 12 to 15 for node_facts.cores. */
 	/* No node reports this; a home sets it for its queue. */
 	NODE_LESSER_CPU = 1 << 16, /* may lack instructions of that home */

@@ -101,6 +101,12 @@ static int groups_by_need(const struct tree *x, const struct tree *y)
 		return a->resumes - b->resumes;
 	if (a->needs_home_cpu != b->needs_home_cpu)
 		return a->needs_home_cpu - b->needs_home_cpu;
+	if (a->further_nodes != b->further_nodes)
+		return COMPARE(a->further_nodes, b->further_nodes);
+	if (a->held_count != b->held_count)
+		return COMPARE(a->held_count, b->held_count);
+	if (a->held_count && a->job != b->job)
+		return COMPARE(a->job, b->job);
 	if (!a->allowed || !b->allowed)
 		return !a->allowed - !b->allowed;
 	if (a->allowed_count != b->allowed_count)

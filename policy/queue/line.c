@@ -35,6 +35,7 @@ struct told {
 
 struct node {
 	struct node_facts facts;
+	struct cards *cards;       /* NULL: not known */
 	struct room_report report; /* all 0 until the first one comes */
 	int64_t report_ms, told_ms;
 	struct space free;      /* our best guess */
@@ -97,8 +98,14 @@ static struct space size_of(const struct node *n)
 			      n->report.cpus ? n->report.memory_mib : n->facts.mem_total};
 }
 
+static bool lacks_free_cards(const struct node *n, const struct need *need)
+{
+	return need->gpus && n->cards && n->report.cpus &&
+	       !cards_choose(n->cards, n->report.free_cards, need);
+}
+
 /* True if gossip says that @n would take the jobs of @k when it is empty. */
-static bool is_promising(const struct line *l, const struct node *n, const struct kind *k)
+static bool is_able(const struct line *l, const struct node *n, const struct kind *k)
 {
 	const struct space size = {whole_cpus(&n->facts),
 				   MAX(n->facts.mem_total, n->report.memory_mib)};
@@ -106,12 +113,41 @@ static bool is_promising(const struct line *l, const struct node *n, const struc
 
 	if (!has_space(size, &rq->need) || !is_open_to(&n->facts, l->self, &rq->need))
 		return false;
+	if (rq->need.gpus && (!(n->facts.flags & NODE_HAS_GPUS) ||
+			      (n->cards && !cards_choose(n->cards, UINT64_MAX, &rq->need))))
+		return false;
 	if (rq->resumes && (n->facts.flags & NODE_NO_MOVES))
 		return false;
 	if (rq->needs_home_cpu && (n->facts.flags & NODE_LESSER_CPU))
 		return false;
 	return !rq->allowed || bsearch(&n->facts.node, rq->allowed, rq->allowed_count,
 				       sizeof(*rq->allowed), compare_numbers);
+}
+
+/*
+ * Jobs that hold some of their nodes must not wait for each other in a circle. So a job takes a
+ * node only if it could find all further ones above the highest that it has. Then nothing but
+ * running jobs is in the way of the job with the highest node.
+ */
+static bool is_safe_to_hold(const struct line *l, const struct node *n, const struct kind *k)
+{
+	const struct line_request *rq = &k->first;
+	uint32_t highest = n->facts.node, above = 0;
+
+	for (uint32_t i = 0; i < rq->held_count; i++) {
+		if (rq->held[i] == n->facts.node)
+			return false;
+		highest = MAX(highest, rq->held[i]);
+	}
+	for (size_t i = 0; i < l->node_count && above < rq->further_nodes; i++)
+		above += l->nodes[i]->facts.node > highest && is_able(l, l->nodes[i], k) &&
+			 has_space(size_of(l->nodes[i]), &rq->need);
+	return above == rq->further_nodes;
+}
+
+static bool is_promising(const struct line *l, const struct node *n, const struct kind *k)
+{
+	return is_able(l, n, k) && is_safe_to_hold(l, n, k);
 }
 
 /* Likewise, but knows that the node may have reported less memory for jobs. */
@@ -144,13 +180,19 @@ struct line *line_new(uint32_t self, uint64_t seed)
 	return l;
 }
 
+static void node_free(struct node *n)
+{
+	free(n->cards);
+	free(n);
+}
+
 struct line *line_free(struct line *l)
 {
 	if (!l)
 		return NULL;
 	backlog_free(l->backlog);
 	for (size_t i = 0; i < l->node_count; i++)
-		free(l->nodes[i]);
+		node_free(l->nodes[i]);
 	free(l->nodes);
 	free(l->roomy);
 	free(l);
@@ -221,13 +263,26 @@ int line_set_node(struct line *l, const struct node_facts *facts)
 	return 0;
 }
 
+void line_set_cards(struct line *l, uint32_t node, const struct cards *c)
+{
+	struct node *n = find_node(l, node);
+
+	if (!n || (n->cards && !memcmp(n->cards, c, sizeof(*c))))
+		return;
+	if (!n->cards)
+		n->cards = malloc(sizeof(*c));
+	if (n->cards)
+		*n->cards = *c;
+	backlog_review(l->backlog);
+}
+
 void line_forget_node(struct line *l, uint32_t node)
 {
 	const size_t i = position_of(l, node);
 
 	if (!find_node(l, node))
 		return;
-	free(l->nodes[i]);
+	node_free(l->nodes[i]);
 	memmove(l->nodes + i, l->nodes + i + 1, (--l->node_count - i) * sizeof(struct node *));
 	l->has_plan = false;
 }
@@ -309,6 +364,8 @@ static int64_t ask_roomy_nodes(struct line *l, struct kind *k, int64_t left, boo
 
 			if (has_space(room_left(n, wants_cores), &k->first.need) &&
 			    (n->ask_count < WISHES_MAX || has_wish_for(n, k)) &&
+			    !lacks_free_cards(n, &k->first.need) &&
+			    !(k->first.need.gpus && has_wish_for(n, k)) &&
 			    (!best || is_better_start(n, best)) && is_suitable(l, n, k))
 				best = n;
 		}
@@ -317,6 +374,9 @@ static int64_t ask_roomy_nodes(struct line *l, struct kind *k, int64_t left, boo
 		jobs = MIN(left, best->unplanned.mib / each.mib);
 		if (each.cpus)
 			jobs = MIN(jobs, room_left(best, wants_cores).cpus / each.cpus);
+		/* The plan does not count GPUs, so it hopes for one such job on each node. */
+		if (k->first.need.gpus)
+			jobs = 1;
 		best->unplanned.cpus -= jobs * each.cpus;
 		best->unplanned.mib -= jobs * each.mib;
 		/* A node that has our wish and still keeps its room may be keeping it for others.
@@ -387,6 +447,8 @@ static double lack(const struct node *n, const struct kind *k)
 	const struct space need = need_space(&k->first.need);
 	const double cpus = need.cpus ? (double)n->free.cpus / (double)need.cpus : 1;
 
+	if (lacks_free_cards(n, &k->first.need))
+		return 1;
 	return 1 - fmax(0, fmin(1, fmin(cpus, (double)n->free.mib / (double)need.mib)));
 }
 
@@ -611,6 +673,7 @@ struct line_place line_explain(struct line *l, const struct line_job *j)
 		return place;
 	place.node = best->facts.node;
 	place.report = best->report;
+	place.lacks_cards = lacks_free_cards(best, &k->first.need);
 	if (!place.report.cpus)
 		place.report = (struct room_report){
 			.cpus = (uint32_t)whole_cpus(&best->facts),

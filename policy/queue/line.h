@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 #include "policy/balance/facts.h"
-#include "policy/queue/wish.h"
+#include "policy/queue/cards.h"
 
 struct line;
 struct line_job;
@@ -25,6 +25,11 @@ struct line_request {
 	bool needs_home_cpu;     /* it avoids nodes with NODE_LESSER_CPU */
 	const uint32_t *allowed; /* sorted nodes, which the line copies; NULL: any */
 	uint32_t allowed_count;
+
+	/* A job with several nodes asks for them one by one. */
+	uint32_t further_nodes; /* that it needs after this one */
+	const uint32_t *held;   /* those that it has, valid while it is in the line */
+	uint32_t held_count;
 };
 
 /* Returns NULL if out of memory. */
@@ -38,6 +43,8 @@ void line_remove(struct line *l, struct line_job *j);
 
 /* Adds or updates a node that can be asked, this one included. Returns 0 or -ENOMEM. */
 int line_set_node(struct line *l, const struct node_facts *n);
+/* Follows that call once the GPUs of the node are known. */
+void line_set_cards(struct line *l, uint32_t node, const struct cards *c);
 /* The link to @node is gone, and with it all wishes and grants. */
 void line_forget_node(struct line *l, uint32_t node);
 void line_heard(struct line *l, int64_t now_ms, uint32_t node, const struct room_report *report);
@@ -60,6 +67,7 @@ struct line_place {
 	uint32_t node;    /* the allowed node that is nearest to having room; 0: none takes it */
 	bool is_reserved; /* that node gathers room for the job */
 	struct room_report report; /* of that node */
+	bool lacks_cards;          /* that report shows too few free GPUs */
 };
 
 /* Says what @j waits for. Has no effect on decisions. */

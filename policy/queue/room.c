@@ -49,6 +49,7 @@ struct promise {
 	struct grant grant;
 	uint32_t home;
 	int64_t at_ms;
+	uint64_t cards;
 	bool is_crossing; /* wishes have come since */
 };
 
@@ -74,8 +75,10 @@ struct survey {
 	struct space soon;      /* free when the holders that are leaving have left */
 	struct space reachable; /* free when the jobs of the queue have ended too */
 	int64_t guest_places;
+	uint64_t free_cards;
 	struct entry *first, *head;
-	struct gap gap; /* before the head */
+	const struct entry *card_head; /* the first for which the node gathers GPUs */
+	struct gap gap;                /* before the head */
 	bool is_self_blocked;
 };
 
@@ -336,8 +339,13 @@ static bool is_before(const struct entry *a, const struct entry *b, int64_t now_
 	return a->since_ms != b->since_ms ? a->since_ms < b->since_ms : a->wish.job < b->wish.job;
 }
 
+static bool has_cards(const struct room_view *v, uint64_t cards, const struct need *need)
+{
+	return !need->gpus || cards_choose(v->cards, cards, need);
+}
+
 /* True if @e would get a grant once the jobs of the queue have ended. */
-static bool is_eligible(const struct survey *s, const struct entry *e)
+static bool is_possible(const struct survey *s, const struct entry *e)
 {
 	const struct node_facts *self = s->view->self;
 
@@ -347,7 +355,26 @@ static bool is_eligible(const struct survey *s, const struct entry *e)
 		return false;
 	if (!e->wish.need.memory_mib && (self->flags & NODE_MEMORY_LOW))
 		return false;
-	return has_space(s->reachable, &e->wish.need);
+	return has_space(s->reachable, &e->wish.need) &&
+	       has_cards(s->view, UINT64_MAX, &e->wish.need);
+}
+
+/* Returns the free GPUs that @e may have. Jobs with few of them must not starve one with many. */
+static uint64_t cards_for(const struct survey *s, const struct entry *e)
+{
+	const struct entry *head = s->card_head;
+	const int64_t now_ms = s->view->now_ms;
+
+	if (!e->wish.need.gpus || !head || head == e || now_ms - head->since_ms < PATIENCE_MS ||
+	    is_before(e, head, now_ms))
+		return s->free_cards;
+	return s->free_cards & ~cards_of_model(s->view->cards, head->wish.need.gpu_model);
+}
+
+/* The node gathers no CPUs for a job that waits for GPUs. */
+static bool is_eligible(const struct survey *s, const struct entry *e)
+{
+	return is_possible(s, e) && has_cards(s->view, cards_for(s, e), &e->wish.need);
 }
 
 static struct release release_of(const struct need *need, struct space space)
@@ -411,7 +438,9 @@ static struct survey measure(const struct room *r, const struct room_view *v)
 	s.reachable.cpus = whole_cpus(v->self) - busy_cpus(tasks);
 	s.reachable.mib = MIN(v->memory_mib, v->free_memory_mib + queued.mib);
 	s.free = (struct space){s.reachable.cpus - queued.cpus, v->free_memory_mib};
+	s.free_cards = v->cards ? v->cards->present & ~v->held_cards : 0;
 	for (size_t i = 0; i < r->promise_count; i++) {
+		s.free_cards &= ~r->promises[i].cards;
 		s.free = space_minus(s.free, need_space(&r->promises[i].grant.need));
 		s.guest_places -= r->promises[i].home != v->self->node;
 	}
@@ -424,6 +453,13 @@ static struct survey survey(struct room *r, const struct room_view *v)
 	struct survey s = measure(r, v);
 
 	update_use(r, v);
+	for (size_t i = 0; i < r->entry_count; i++) {
+		const struct entry *e = &r->entries[i];
+
+		if (e->wish.need.gpus && e->wish.reserves && is_possible(&s, e) &&
+		    is_before(e, s.card_head, v->now_ms))
+			s.card_head = e;
+	}
 	for (size_t i = 0; i < r->entry_count; i++) {
 		struct entry *e = &r->entries[i];
 
@@ -493,12 +529,14 @@ static struct entry *choose(const struct room *r, const struct survey *s)
 	return best;
 }
 
-static bool grant(struct room *r, struct entry *e, int64_t now_ms, struct room_action *ret)
+static bool grant(struct room *r, const struct survey *s, struct entry *e, struct room_action *ret)
 {
+	const int64_t now_ms = s->view->now_ms;
 	const struct promise p = {
 		.grant = {MAX(r->next_serial, 1), e->wish.job, e->wish.need},
 		.home = e->home,
 		.at_ms = now_ms,
+		.cards = cards_choose(s->view->cards, cards_for(s, e), &e->wish.need),
 	};
 
 	/* The room waits for home's answer, because the next wish would take it out of turn. */
@@ -552,7 +590,7 @@ bool room_decide(struct room *r, const struct room_view *v, struct room_action *
 		struct entry *e = choose(r, &s);
 
 		if (e)
-			return grant(r, e, v->now_ms, ret);
+			return grant(r, &s, e, ret);
 		plan_evictions(r, &s);
 	}
 	if (!r->plan.count)
@@ -579,6 +617,17 @@ bool room_admits(struct room *r, const struct room_view *v, const struct need *n
 	return has_space(s.free, &wanted) && (!s.head || has_space(s.gap.spare, &wanted));
 }
 
+uint64_t room_cards(const struct room *r, const struct room_view *v, uint32_t home, uint64_t serial,
+		    const struct need *need)
+{
+	uint64_t free = measure(r, v).free_cards;
+
+	for (size_t i = 0; i < r->promise_count; i++)
+		if (r->promises[i].home == home && r->promises[i].grant.serial == serial)
+			free = r->promises[i].cards & ~v->held_cards;
+	return cards_choose(v->cards, free, need);
+}
+
 struct room_report room_report(struct room *r, const struct room_view *v)
 {
 	const struct survey s = survey(r, v);
@@ -589,6 +638,7 @@ struct room_report room_report(struct room *r, const struct room_view *v)
 		.free_memory_mib = clamp(s.free.mib),
 		.fixed_cpus = clamp(whole_cpus(v->self) - s.reachable.cpus),
 		.fixed_mib = clamp(v->memory_mib - s.reachable.mib),
+		.free_cards = s.free_cards,
 	};
 	struct evictions plan;
 

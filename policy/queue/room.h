@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 #include "policy/balance/facts.h"
-#include "policy/queue/wish.h"
+#include "policy/queue/cards.h"
 
 struct room;
 
@@ -38,6 +38,8 @@ struct room_view {
 	uint32_t free_memory_mib; /* after all that holders have or have declared; before grants */
 	const struct holder *holders;
 	size_t holder_count;
+	const struct cards *cards; /* or NULL */
+	uint64_t held_cards;       /* that a process of a job may still have open */
 };
 
 struct room_action {
@@ -58,6 +60,9 @@ int room_set_wishes(struct room *r, int64_t now_ms, uint32_t home, const struct 
 void room_forget_home(struct room *r, uint32_t home);
 /* Ends a grant: @home has declined it, or its job becomes a holder. False if there was none. */
 bool room_release(struct room *r, uint32_t home, uint64_t serial);
+/* Returns the GPUs of that grant; or, if there is none, free ones for @need; or 0. */
+uint64_t room_cards(const struct room *r, const struct room_view *v, uint32_t home, uint64_t serial,
+		    const struct need *need);
 /* True if there are neither wishes nor grants; room_decide() need not be called then. */
 bool room_is_idle(const struct room *r);
 uint32_t room_granted_mib(const struct room *r);

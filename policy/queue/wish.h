@@ -12,6 +12,8 @@
 
 #define PRIORITY_MAX 100 /* and -PRIORITY_MAX is the least */
 #define NEED_CPUS_MAX 4096u
+#define NEED_NODES_MAX 1000u
+#define NEED_MODEL_SIZE 32
 #define WISHES_MAX 64u /* of one home at one node */
 
 struct need {
@@ -22,6 +24,8 @@ struct need {
 	int32_t priority; /* among the jobs of its user; the highest goes first */
 	int32_t rank;     /* likewise among users; only root can raise it above 0 */
 	uint32_t job_class;
+	uint32_t gpus;
+	char gpu_model[NEED_MODEL_SIZE]; /* padded with zeros; see cards.h */
 };
 
 /* Stands for one or more waiting jobs of a home that have the same need. */
@@ -50,6 +54,7 @@ struct room_report {
 	uint32_t fixed_cpus,
 		fixed_mib; /* held outside of the queue, so waiting may not free them */
 	bool can_park;     /* parking would make room for @next_job */
+	uint64_t free_cards;
 };
 
 #endif

@@ -338,6 +338,7 @@ static int control_job(struct ctl *ctl, Mosix__Request q, const struct job_choic
 	int r = 0;
 
 	(void)ctl_parse_job(text, &q);
+	q.has_only_waiting = q.only_waiting = ctl->waiting;
 	if (!job_choice_was_signalled(jobs, index))
 		r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
 	if (r == -ESRCH && jobs->matches)

@@ -9,6 +9,7 @@
 
 #include "cli/base/waiting_jobs.h"
 #include "cli/ctl/core/errors.h"
+#include "common/cleanup.h"
 #include "common/config/quantity.h"
 #include "common/job_id.h"
 #include "common/number.h"
@@ -80,9 +81,15 @@ int ctl_parse_job(const char *text, Mosix__Request *q)
 	int64_t pid;
 
 	if (strchr(text, '.')) {
-		if (jobid_parse(text, &q->job) < 0)
+		_cleanup_free_ char *job = strndup(text, strcspn(text, "_"));
+		const char *mark = strchr(text, '_');
+		const int64_t index = mark ? number_parse(mark + 1, 0, UINT32_MAX) : 0;
+
+		if (!job || jobid_parse(job, &q->job) < 0 || index < 0)
 			return ctl_usage("'%s' is not a job number; write HOME.NUMBER, like 1.17",
 					 text);
+		q->has_task_index = mark != NULL;
+		q->task_index = (uint32_t)index;
 		q->has_job = true;
 		return 0;
 	}
@@ -94,12 +101,20 @@ int ctl_parse_job(const char *text, Mosix__Request *q)
 	return 0;
 }
 
+bool ctl_is_job(const Mosix__JobRow *row, const Mosix__Request *q)
+{
+	if (q->has_task_index)
+		return row->queue && row->queue->array_job == q->job &&
+		       row->queue->task_index == q->task_index;
+	return q->has_job ? row->job == q->job : row->pid == q->pid;
+}
+
 const Mosix__JobRow *ctl_find_job(const Mosix__Reply *ps, const Mosix__Request *q)
 {
 	for (size_t i = 0; ps && i < ps->n_jobs; i++) {
 		const Mosix__JobRow *row = ps->jobs[i];
 
-		if (q->has_job ? row->job == q->job : row->pid == q->pid)
+		if (ctl_is_job(row, q))
 			return row;
 	}
 	return NULL;

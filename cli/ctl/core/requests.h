@@ -20,9 +20,10 @@ int64_t ctl_max_waiting(const struct ctl *ctl);
 /* Like ctl_ask(), for OP_PS. The waiting jobs follow the others. */
 int ctl_ask_jobs(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret);
 
-/* Parses "PID" or "HOME.SEQ" into @q. Returns 0 or CTL_USAGE. */
+/* Parses "PID", "HOME.SEQ" or "HOME.SEQ_INDEX" into @q. Returns 0 or CTL_USAGE. */
 int ctl_parse_job(const char *text, Mosix__Request *q);
 
+bool ctl_is_job(const Mosix__JobRow *row, const Mosix__Request *q);
 const Mosix__JobRow *ctl_find_job(const Mosix__Reply *ps, const Mosix__Request *q);
 
 /*

@@ -10,6 +10,7 @@
 #include "cli/base/waiting_jobs.h"
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/requests.h"
+#include "cli/ctl/rows/job_tree.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/number.h"
@@ -65,7 +66,8 @@ static bool is_named(const struct ctl *ctl, const Mosix__JobRow *row)
 		Mosix__Request q = MOSIX__REQUEST__INIT;
 
 		if (ctl_parse_job(ctl->argv[i], &q) == 0 &&
-		    (q.has_job ? row->job == q.job || row->parent == q.job : row->pid == q.pid))
+		    (ctl_is_job(row, &q) ||
+		     (q.has_job && !q.has_task_index && job_tree_root(row) == q.job)))
 			return true;
 	}
 	return !ctl->argc;
@@ -94,6 +96,7 @@ int job_choice_filter_named(const struct ctl *ctl, Mosix__Reply *ps)
 			msg_free(ps->jobs[i]);
 	}
 	ps->n_jobs = kept;
+	job_tree_fold(ps, ctl->tree || ctl->argc);
 	return 0;
 }
 
@@ -115,6 +118,8 @@ static int find_matches(struct job_choice *c, struct ctl *ctl)
 		return ctl_error("out of memory");
 	/* Guests do not count: chance decides which jobs of other homes run here. */
 	self = node_find_self(nodes);
+	if (!ctl->waiting)
+		job_tree_fold(ps, false);
 	for (size_t i = 0; self && i < ps->n_jobs; i++)
 		if (ps->jobs[i]->home == self->node)
 			c->matches[c->count++] = jobid_str(ps->jobs[i]->job);
@@ -157,6 +162,8 @@ static uint64_t target_at(const struct job_choice *c, size_t index)
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 
 	(void)ctl_parse_job(job_choice_at(c, index), &q);
+	if (q.has_task_index)
+		return 0;
 	return q.has_job ? q.job : (uint64_t)q.pid;
 }
 

@@ -6,11 +6,13 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "cli/base/daemon_client.h"
 #include "cli/base/human.h"
 #include "cli/base/table.h"
+#include "cli/base/task_list.h"
 #include "cli/base/waiting_jobs.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -71,10 +73,33 @@ uint32_t job_tries(const Mosix__JobRow *row)
 	return job_queue_of(row)->tries + !job_is_waiting(row);
 }
 
+uint32_t job_waiting_tasks(const Mosix__JobRow *row)
+{
+	const Mosix__TaskArray *a = row->queue->array;
+	const uint32_t count = task_ranges_count(task_list_ranges(a));
+
+	return count - MIN(count, a->ended + row->children);
+}
+
+static void array_state_text(const Mosix__JobRow *row, char *buf, size_t size)
+{
+	const uint32_t failed = row->queue->array->failed;
+	char failures[24] = "";
+
+	if (failed)
+		snprintf(failures, sizeof(failures), ", %u failed", failed);
+	snprintf(buf, size, "array: %u running, %u waiting%s%s", row->children,
+		 job_waiting_tasks(row), failures, row->frozen ? ", frozen" : "");
+}
+
 const char *job_state_text(const Mosix__JobRow *row, char *buf, size_t size)
 {
 	const char *state = text_of(row->state);
 
+	if (job_queue_of(row)->array) {
+		array_state_text(row, buf, size);
+		return buf;
+	}
 	snprintf(buf, size, "%s%s%s%s", state,
 		 row->frozen && strcmp(state, "frozen") != 0 ? ", frozen" : "",
 		 row->lock ? ", locked" : "", row->save_problem ? ", unsaved" : "");

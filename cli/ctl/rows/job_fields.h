@@ -62,6 +62,8 @@ const Mosix__QueueOptions *job_queue_of(const Mosix__JobRow *row);
 uint32_t job_cpus(const Mosix__JobRow *row);
 /* Returns how often the job has started. */
 uint32_t job_tries(const Mosix__JobRow *row);
+/* For the row of an array, after job_tree_fold(). */
+uint32_t job_waiting_tasks(const Mosix__JobRow *row);
 
 /* Adds address and ports before the last column of a default list, if any of @jobs has them. */
 void job_fields_add_network(struct job_fields *f, const Mosix__Reply *jobs);

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "cli/base/task_list.h"
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/output.h"
 #include "cli/ctl/rows/job_fields.h"
@@ -110,6 +111,34 @@ static bool put_network(const Mosix__JobNetwork *n)
 	return put_array(KEY("ports"), ports);
 }
 
+static void put_job_or_null(const char *before, uint64_t job)
+{
+	if (job)
+		(void)put_string(before, jobid_str(job).s);
+	else
+		put_raw(before, "null");
+}
+
+static bool put_tasks(const Mosix__JobRow *row)
+{
+	const Mosix__QueueOptions *q = job_queue_of(row);
+
+	put_job_or_null(KEY("task_of"), q->array_job);
+	put_int_or_null(KEY("index"), q->array_job, q->task_index);
+	if (!q->array) {
+		put_raw(KEY("tasks"), "null");
+		return true;
+	}
+	return put_json(KEY("tasks"),
+			json_pack("{s:I, s:I, s:I, s:I, s:I}", "count",
+				  (json_int_t)task_ranges_count(task_list_ranges(q->array)),
+				  "running", (json_int_t)row->children, "waiting",
+				  (json_int_t)job_waiting_tasks(row), "ended",
+				  (json_int_t)q->array->ended, "failed",
+				  (json_int_t)q->array->failed),
+			INDENT);
+}
+
 static bool put_queue(const Mosix__JobRow *row)
 {
 	const Mosix__QueueOptions *q = job_queue_of(row);
@@ -121,7 +150,10 @@ static bool put_queue(const Mosix__JobRow *row)
 	put_int_or_null(KEY("tries"), row->queue, job_tries(row));
 	put_int_or_null(KEY("retries"), row->queue, q->retries);
 	put_int_or_null(KEY("submitted"), row->queue, (int64_t)(q->submitted_ms / 1000));
-	return put_array(KEY("after"), ctl_json_jobs(q->after, q->n_after));
+	put_int(KEY("gpus"), q->gpus);
+	put_int(KEY("nodes"), q->nodes ? q->nodes : 1);
+	put_job_or_null(KEY("part_of"), q->leader);
+	return put_tasks(row) && put_array(KEY("after"), ctl_json_jobs(q->after, q->n_after));
 }
 
 static void put_figures(const Mosix__JobRow *row)
@@ -155,10 +187,7 @@ static bool put_job(const Mosix__JobRow *row)
 	ok &= put_string(KEY("state"), row->state);
 	put_figures(row);
 	put_bool(KEY("spread"), row->spread);
-	if (row->parent)
-		ok &= put_string(KEY("parent"), jobid_str(row->parent).s);
-	else
-		put_raw(KEY("parent"), "null");
+	put_job_or_null(KEY("parent"), row->parent);
 	put_int(KEY("children"), row->children);
 	ok &= put_network(row->network);
 	put_int_or_null(KEY("weight"), row->has_weight, row->weight);

@@ -6,6 +6,7 @@
 
 #include "cli/base/human.h"
 #include "cli/base/waiting_jobs.h"
+#include "cli/ctl/rows/job_tree.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/net/message.h"
@@ -108,6 +109,7 @@ static void take_jobs(struct live *l)
 		return;
 	msg_free(l->jobs);
 	l->jobs = steal_ptr(l->next_jobs);
+	job_tree_fold(l->jobs, l->tree);
 }
 
 /* Returns a new reply with the error @r and @text (msg_free()), or NULL when out of memory. */

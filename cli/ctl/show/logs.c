@@ -149,7 +149,7 @@ int ctl_logs(struct ctl *ctl)
 		return r;
 	/* The process may end before the job's last output is read. */
 	if (m->output) {
-		q.has_pid = false;
+		q.has_pid = q.has_task_index = false;
 		q.has_job = true;
 		q.job = m->output->job;
 	}

@@ -13,6 +13,7 @@
 
 #include "ckpt/kept/limits.h"
 #include "cli/base/queue_options.h"
+#include "cli/base/task_list.h"
 #include "cli/base/typed_list.h"
 #include "common/array.h"
 #include "common/checkpoint/head.h"
@@ -55,6 +56,7 @@ enum {
 	OPT_SEND,
 	OPT_RESIDENT,
 	OPT_SCRATCH,
+	OPT_ARRAY,
 	OPT_RETRY
 };
 
@@ -70,6 +72,8 @@ static const struct argp_option options[] = {
 	 "sim,'fit-*'",
 	 0},
 	{"node", 'n', "NODE", 0, "start the job on NODE (number, name or address)", 0},
+	/* This abbreviation is older than --nodes. */
+	{"nod", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"best", 'b', NULL, 0, "start the job on the best node, even if this one is idle", 0},
 	{"on", 'r', "NODES", 0, "run the job on these nodes only, like n1,3-5", 0},
 	{"or-home", 'F', NULL, 0, "with --on: run at home if none of those nodes is available", 0},
@@ -117,6 +121,10 @@ static const struct argp_option options[] = {
 	 0},
 	{"retry", OPT_RETRY, "N", 0,
 	 "with --detach: start the job again up to N times if it fails or is lost",
+	 QUEUE_OPTIONS_GROUP},
+	{"array", OPT_ARRAY, "INDEXES", 0,
+	 "run a task for each index, like 1-1000, or 1-1000%20 for 20 at once; implies --queue and "
+	 "--detach",
 	 QUEUE_OPTIONS_GROUP},
 	{NULL, 0, NULL, 0, "Servers:", 3},
 	{"net", OPT_NET, NULL, 0, "give the job its own network, so that its connections can move",
@@ -287,8 +295,20 @@ static void parse_programs(struct argp_state *state, struct run_opts *o, const c
 	}
 }
 
+static void parse_array(struct argp_state *state, struct run_opts *o, const char *text)
+{
+	static struct task_list tasks;
+	struct err e;
+
+	if (task_list_parse(&tasks, text, &e) < 0)
+		argp_error(state, "--array: %s", e.text);
+	queue.message.array = &tasks.message;
+	queue.queue = o->detach = true;
+}
+
 static void check_options(struct argp_state *state, const struct run_opts *o)
 {
+	const bool has_nodes = queue.message.nodes > 1;
 	const struct {
 		bool wrong;
 		const char *text;
@@ -307,6 +327,18 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 			 (o->spread || o->network || o->restore || o->checkpoint_every),
 		 "--resident and --scratch exclude --spread, --net and checkpoints, because the "
 		 "job belongs to one node"},
+		{(queue.message.gpus || has_nodes) &&
+			 (o->spread || o->network || o->restore || o->checkpoint_every),
+		 "--gpus and --nodes exclude --spread, --net and checkpoints, because the job "
+		 "belongs to its nodes"},
+		{has_nodes && (o->node || o->home),
+		 "--nodes excludes --node and --home; --on names the nodes to choose from"},
+		{queue.message.array && (o->restore || o->checkpoint_file),
+		 "--array excludes --restore and --checkpoint-file, because its tasks would share "
+		 "the file"},
+		{queue.message.array && o->output && !strstr(o->output, "%a") &&
+			 strcmp(o->output, "/dev/null") != 0,
+		 "with --array, --output needs %a for the task's index, like out-%a.txt"},
 		{o->own_shm && (o->home_shm || o->spread),
 		 "--own-shm excludes --home-shm and --spread"},
 		{o->restore && (o->home_shm || o->own_shm),
@@ -434,6 +466,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		queue.message.has_retries = true;
 		queue.message.retries =
 			parse_count(state, "--retry", arg, 0, QUEUE_OPTIONS_RETRY_MAX);
+		return 0;
+	case OPT_ARRAY:
+		parse_array(state, o, arg);
 		return 0;
 	case 'G':
 		o->job_class = parse_class(state, arg);

@@ -27,9 +27,11 @@
 
 #define RECORDS_PER_USER TEST_NUMBER("ended/records", 1000)
 #define SWEEP_MS 60000
+#define STATUS_ROWS 8192 /* the numbers that one answer covers */
 
 struct ended_job {
 	Mosix__JobRecord *record;
+	Mosix__QueueOptions *queue; /* from the record, or NULL */
 	struct owner *owner;
 	struct ended_job *prev, *next; /* of its owner, the oldest first */
 	UT_hash_handle hh;
@@ -117,6 +119,7 @@ static void ended_job_free(struct ended_jobs *t, struct ended_job *x)
 		free(x->owner);
 	}
 	msg_free(x->record);
+	msg_free(x->queue);
 	free(x);
 }
 
@@ -196,6 +199,9 @@ void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record)
 		return;
 	}
 	x->record = steal_ptr(copy);
+	if (record->has_queue)
+		x->queue = msg_unpack(&mosix__queue_options__descriptor, record->queue.data,
+				      record->queue.len);
 	x->owner = o;
 	o->count++;
 	HASH_ADD_KEYPTR(hh, t->records, &x->record->job, sizeof(record->job), x);
@@ -211,6 +217,13 @@ const Mosix__JobRecord *ended_jobs_record(const struct mosixd *d, uint64_t job)
 	const struct ended_job *x = ended_job_find(d, job);
 
 	return x ? x->record : NULL;
+}
+
+const Mosix__QueueOptions *ended_jobs_options(const struct mosixd *d, uint64_t job)
+{
+	const struct ended_job *x = ended_job_find(d, job);
+
+	return x ? x->queue : NULL;
 }
 
 bool ended_jobs_has(const struct mosixd *d, uint64_t job)
@@ -247,6 +260,7 @@ static void fill_end_record(Mosix__JobRecord *m, const struct job *j)
 bool ended_jobs_add(const struct job *j)
 {
 	_cleanup_free_ char *output = save_notice_path(j->spec);
+	_cleanup_free_ uint8_t *queue = NULL;
 	Mosix__JobRecord m;
 
 	if (ended_job_find(j->d, j->id))
@@ -254,6 +268,8 @@ bool ended_jobs_add(const struct job *j)
 	make_room(j->d, j->spec->uid);
 	fill_end_record(&m, j);
 	m.output = output;
+	m.has_queue = j->spec->queue && msg_pack(&j->spec->queue->base, &queue, &m.queue.len) == 0;
+	m.queue.data = queue;
 	ended_jobs_take(j->d, &m);
 	return job_store_write(j->d, j->id, &m.base) == 0;
 }
@@ -318,6 +334,7 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, 
 		if (!all && x->record->uid != who->uid)
 			continue;
 		fill_row(&rows[m.n_jobs], x->record);
+		rows[m.n_jobs].queue = x->queue;
 		list[m.n_jobs] = &rows[m.n_jobs];
 		m.n_jobs++;
 	}
@@ -335,6 +352,7 @@ bool ended_jobs_explain(struct mosixd *d, const struct requester *who, uint64_t 
 	if (!x || (who->uid && who->uid != x->record->uid))
 		return false;
 	fill_row(&row, x->record);
+	row.queue = x->queue;
 	m.n_jobs = m.n_reasons = 1;
 	m.jobs = &list;
 	m.reasons = &reason;
@@ -366,6 +384,57 @@ static Mosix__JobRecord record_of_status(const struct exit_status *s)
 				  .lost = s->lost,
 				  .timed_out = s->timed_out,
 				  .text = s->lost ? (char *)"The reason is no longer kept" : NULL};
+}
+
+void ended_jobs_report_statuses(struct mosixd *d, const struct requester *who, uint64_t from,
+				uint64_t until)
+{
+	_cleanup_free_ Mosix__JobRow **list = calloc(STATUS_ROWS, sizeof(*list));
+	_cleanup_free_ Mosix__JobRow *rows = calloc(STATUS_ROWS, sizeof(*rows));
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+
+	if (!rows || !list) {
+		request_fail(d, who, ENOMEM, "Out of memory");
+		return;
+	}
+	for (uint64_t job = from; job <= until && job - from < STATUS_ROWS; job++) {
+		const struct exit_status *s = find_status(d, job);
+		Mosix__JobRecord record;
+
+		if (!s || (who->uid && who->uid != s->uid))
+			continue;
+		record = record_of_status(s);
+		list[m.n_jobs] = &rows[m.n_jobs];
+		fill_row(list[m.n_jobs++], &record);
+	}
+	m.jobs = list;
+	m.has_jobs_from = until >= from && until - from >= STATUS_ROWS;
+	m.jobs_from = from + STATUS_ROWS;
+	request_answer(d, who, &m);
+}
+
+void ended_jobs_add_status(struct mosixd *d, uint64_t job, uint32_t uid, uint32_t status)
+{
+	const Mosix__JobRecord record = {
+		.job = job, .uid = uid, .status = status, .ended = (uint64_t)time(NULL)};
+	Mosix__Reply m = MOSIX__REPLY__INIT;
+	Mosix__JobRow row, *list = &row;
+
+	(void)add_status(d->jobs->ended, &record);
+	fill_row(&row, &record);
+	m.n_jobs = 1;
+	m.jobs = &list;
+	job_waiters_answer(d, job, &m);
+}
+
+uint32_t ended_jobs_status(struct mosixd *d, uint64_t job)
+{
+	const struct exit_status *s = find_status(d, job);
+	const struct job *j = jobs_find(d, job);
+
+	if (j && !j->end.lost)
+		return j->end.status;
+	return !j && s && !s->lost ? s->status : EXIT_FAILED << 8;
 }
 
 void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)

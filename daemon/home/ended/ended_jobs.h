@@ -26,14 +26,23 @@ bool ended_jobs_has(const struct mosixd *d, uint64_t job);
 int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid);
 /* Records how a detached job ended. Returns true if job_stored() will report the write. */
 bool ended_jobs_add(const struct job *j);
+/* Records the wait(2) @status of a task that has never become a job, and tells its waiters. */
+void ended_jobs_add_status(struct mosixd *d, uint64_t job, uint32_t uid, uint32_t status);
+/* Returns the wait(2) status of a job whose outcome is a failure. */
+uint32_t ended_jobs_status(struct mosixd *d, uint64_t job);
 /* Adds a notice that has come after the end. Returns false if @job has no such record. */
 bool ended_jobs_add_notice(struct mosixd *d, uint64_t job, const char *text);
 void ended_jobs_free(struct mosixd *d);
 
 /* Replies with the ended jobs of the requesting user, or of @all users. */
 void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
+/* Replies with a short row for each job from @from to @until whose exit status is known. */
+void ended_jobs_report_statuses(struct mosixd *d, const struct requester *who, uint64_t from,
+				uint64_t until);
 /* Returns the record of an ended detached job, or NULL. */
 const Mosix__JobRecord *ended_jobs_record(const struct mosixd *d, uint64_t job);
+/* Returns the options in that record, or NULL. */
+const Mosix__QueueOptions *ended_jobs_options(const struct mosixd *d, uint64_t job);
 /* Answers OP_EXPLAIN. Returns false, without an answer, if the requester has no such ended job. */
 bool ended_jobs_explain(struct mosixd *d, const struct requester *who, uint64_t job);
 

@@ -61,6 +61,22 @@ static int check_limit(const struct client *c, Mosix__Rlimit *l, const struct rl
 	return 0;
 }
 
+static int read_limits(const struct client *c, struct rlimit ret[RLIM_NLIMITS])
+{
+	if (!c->caller)
+		return proc_limits(c->process.pid, ret);
+	for (size_t i = 0; i < RLIM_NLIMITS; i++)
+		ret[i] = (struct rlimit){c->caller->rlimits[i]->soft, c->caller->rlimits[i]->hard};
+	return 0;
+}
+
+static int read_nice(const struct client *c, int *ret)
+{
+	errno = 0;
+	*ret = c->caller ? c->caller->nice : getpriority(PRIO_PROCESS, (id_t)c->process.pid);
+	return -errno;
+}
+
 static int set_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
 {
 	struct rlimit own[RLIM_NLIMITS];
@@ -68,7 +84,7 @@ static int set_limits(const struct client *c, Mosix__JobSpec *s, struct err *e)
 
 	if (s->n_rlimits > RLIM_NLIMITS)
 		return err_set(e, -EINVAL, "Too many resource limits");
-	r = proc_limits(c->process.pid, own);
+	r = read_limits(c, own);
 	if (r < 0)
 		return err_sys(e, r, "Cannot read the caller's resource limits");
 	for (size_t i = 0; r == 0 && i < s->n_rlimits; i++)
@@ -86,9 +102,7 @@ static int set_nice(const struct client *c, Mosix__JobSpec *s, struct err *e)
 
 	if (c->uid == 0 && s->has_nice)
 		return 0;
-	errno = 0;
-	own = getpriority(PRIO_PROCESS, (id_t)c->process.pid);
-	if (own == -1 && errno)
+	if (read_nice(c, &own) < 0)
 		return err_sys(e, -errno, "Cannot read the caller's nice value");
 	if (!s->has_nice || s->nice < own)
 		s->nice = own;
@@ -101,15 +115,18 @@ static bool is_users_own(const struct client *c)
 {
 	struct stat st;
 
-	return stat(proc_path(c->process.pid, "status").s, &st) == 0 && st.st_uid == c->uid;
+	return !c->caller && stat(proc_path(c->process.pid, "status").s, &st) == 0 &&
+	       st.st_uid == c->uid;
 }
 
 int job_take_scheduling(const struct client *c, Mosix__JobStart *m, struct err *e)
 {
 	Mosix__Scheduling own = MOSIX__SCHEDULING__INIT;
 	struct cpu_mask taskset = cpu_mask_from_bytes(m->taskset.data, m->taskset.len);
-	const int r = scheduling_read(c->process.pid, &own);
+	const int r = c->caller ? 0 : scheduling_read(c->process.pid, &own);
 
+	if (c->caller && c->caller->scheduling)
+		own = *c->caller->scheduling;
 	msg_free(steal_ptr(m->spec->scheduling));
 	free(steal_ptr(m->taskset.data));
 	m->has_taskset = false;
@@ -136,7 +153,35 @@ int job_apply_caller_limits(const struct client *c, Mosix__JobSpec *s, struct er
 	if (r == 0)
 		r = set_nice(c, s, e);
 	/* If the caller has exited, its pid may have been reused and the values be wrong. */
-	if (r == 0 && process_has_ended(&c->process))
+	if (r == 0 && !c->caller && process_has_ended(&c->process))
 		r = err_set(e, -ESRCH, "The caller has ended");
 	return r;
+}
+
+Mosix__Caller *caller_describe(const struct client *c, const char *confinement)
+{
+	Mosix__Rlimit rows[RLIM_NLIMITS], *list[RLIM_NLIMITS];
+	Mosix__Scheduling scheduling = MOSIX__SCHEDULING__INIT;
+	Mosix__Caller m = MOSIX__CALLER__INIT;
+	struct rlimit own[RLIM_NLIMITS];
+
+	if (read_limits(c, own) < 0 || read_nice(c, &m.nice) < 0 ||
+	    scheduling_read(c->process.pid, &scheduling) < 0 || process_has_ended(&c->process))
+		return NULL;
+	for (size_t i = 0; i < RLIM_NLIMITS; i++) {
+		list[i] = &rows[i];
+		mosix__rlimit__init(&rows[i]);
+		rows[i].has_soft = rows[i].has_hard = true;
+		rows[i].soft = own[i].rlim_cur;
+		rows[i].hard = own[i].rlim_max;
+	}
+	m.has_gid = m.has_nice = true;
+	m.gid = c->gid;
+	m.groups = c->groups;
+	m.n_groups = c->group_count;
+	m.rlimits = list;
+	m.n_rlimits = RLIM_NLIMITS;
+	m.scheduling = &scheduling;
+	m.confinement = (char *)confinement;
+	return msg_copy(&m.base);
 }

@@ -104,15 +104,21 @@ static pid_t find_init(const struct copy *copy, pid_t descendant)
 	return 0;
 }
 
+const char *job_find_confinement(const struct client *c, const struct copy *copy)
+{
+	return confinement_find_in_job(c->process.pid, find_init(copy, c->process.pid));
+}
+
 static const char *find_confinement(const struct client *c)
 {
 	const struct job *host = jobs_find(c->d, c->inside);
 	const struct copy *copy = host ? copies_find(c->d, host->id, host->copy.gen) : NULL;
 
+	if (c->caller)
+		return c->caller->confinement;
 	if (!c->inside)
 		return confinement_find(c->process.pid);
-	return copy ? confinement_find_in_job(c->process.pid, find_init(copy, c->process.pid))
-		    : NULL;
+	return copy ? job_find_confinement(c, copy) : NULL;
 }
 
 static int check_confinement(const struct client *c, struct err *e)
@@ -124,7 +130,9 @@ static int check_confinement(const struct client *c, struct err *e)
 			       "the caller %s, and a job would be free of that; start the job "
 			       "outside of the sandbox, or see [users] strict in mosixd.conf(5)",
 			       words);
-	return process_has_ended(&c->process) ? err_set(e, -ESRCH, "the caller has ended") : 0;
+	return !c->caller && process_has_ended(&c->process)
+		       ? err_set(e, -ESRCH, "the caller has ended")
+		       : 0;
 }
 
 int job_admit_caller(const struct client *c, Mosix__JobSpec *s, struct err *e)

@@ -449,6 +449,11 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->has_carries = s->carries = m->carries && s->tethered && TEST_NUMBER("job/carries", 1);
 	s->has_home_numbers = true;
 	s->home_numbers = s->tethered && TEST_NUMBER("job/home-numbers", 1);
+	if (s->queue && (s->queue->gpus || s->queue->nodes > 1))
+		s->has_resident = s->resident = true;
+	s->has_cards = false;
+	s->cards = 0;
+	free(steal_ptr(s->node_file));
 	s->user_placed = (m->node && *m->node) || s->n_allowed || s->resident;
 	if (s->resident)
 		s->has_lock = s->lock = true;

@@ -40,6 +40,7 @@
 #include "job/container/job_spec.h"
 #include "job/container/private_mounts.h"
 #include "policy/family/split.h"
+#include "policy/queue/task_ranges.h"
 
 #define JOBS_MAX 16384
 #define JOBS_PER_USER 4096 /* or one for each CPU of the cluster, up to the next number */
@@ -84,11 +85,16 @@ static int check_bytes(const struct client *c, const Mosix__JobSpec *s, struct e
 /* This precedes placement, because a decision names its job. */
 int job_set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
 {
+	const Mosix__TaskArray *a = spec->queue ? spec->queue->array : NULL;
+	const uint32_t tasks =
+		a ? task_ranges_count((struct task_ranges){a->ranges, a->n_ranges}) : 0;
 	uint64_t seq;
 	int r;
 
 	r = job_numbers_next(&d->jobs->job_numbers, &seq);
-	if (r == 0 && seq > UINT32_MAX)
+	if (r == 0)
+		r = job_numbers_skip(&d->jobs->job_numbers, tasks);
+	if (r == 0 && seq + tasks > UINT32_MAX)
 		r = -EOVERFLOW;
 	if (r == 0) {
 		spec->job = jobid_make(d->config.self, (uint32_t)seq);

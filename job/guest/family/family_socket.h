@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gives a member of a family that is at home a control.sock of its own. The guest only accepts the
- * connections and hands them to mosixd, which so knows from which job each has come.
+ * Gives a job a control.sock of its own. The guest only accepts the connections and hands them to
+ * mosixd, which so knows from which job each has come. A child job has one only at home, where the
+ * tether brings it, because it may need a deputy there.
  */
 #ifndef MOSIX_JOB_GUEST_FAMILY_FAMILY_SOCKET_H
 #define MOSIX_JOB_GUEST_FAMILY_FAMILY_SOCKET_H
@@ -13,7 +14,7 @@ struct family_socket;
 
 struct family_socket *family_socket_new(const struct job_copy *copy,
 					struct daemon_connection *daemon);
-/* Call it when the container is built. Does nothing for other copies. Returns 0 or -errno. */
+/* Call it when the container is built. Returns 0 or -errno. */
 int family_socket_listen(struct family_socket *f, struct err *e);
 /* Hands over the connections that wait, before any later message. */
 void family_socket_pass_all(const struct family_socket *f);

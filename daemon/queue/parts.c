@@ -1,0 +1,298 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts and kills the parts of jobs with several nodes; see parts.h. */
+#include "daemon/queue/parts.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "common/cleanup.h"
+#include "common/fail_point.h"
+#include "common/job_id.h"
+#include "common/net/cluster_key.h"
+#include "common/net/message.h"
+#include "daemon/base/mosixd.h"
+#include "daemon/cluster/dead_nodes.h"
+#include "daemon/cluster/nodes.h"
+#include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
+#include "daemon/home/signals.h"
+#include "daemon/home/start/job_admission.h"
+#include "daemon/home/start/queued_start.h"
+#include "daemon/home/start/start.h"
+#include "daemon/queue/variables.h"
+
+#define HOLD_SECONDS TEST_NUMBER("queue/hold-seconds", 600) /* doubles whenever it passes */
+#define HOLD_DOUBLINGS 10
+#define KEY_BYTES 32
+
+struct held_parts {
+	char key[2 * KEY_BYTES + 1]; /* new for each try, so that no old part answers */
+	int64_t until_ms;
+	struct grant_ref grant; /* of the last part, until that runs */
+	uint32_t count;
+	uint64_t jobs[NEED_NODES_MAX];
+	uint32_t nodes[NEED_NODES_MAX];
+};
+
+static struct ev_timer check;
+
+unsigned int parts_count(const struct waiting_job *w)
+{
+	return w->parts ? w->parts->count : 0;
+}
+
+bool parts_are_missing(const struct waiting_job *w)
+{
+	return parts_count(w) + 1 < w->record->nodes;
+}
+
+bool parts_are_starting(const struct waiting_job *w)
+{
+	return w->parts && w->parts->grant.node;
+}
+
+bool parts_are_overdue(const struct waiting_job *w)
+{
+	return w->parts && clock_ms() >= w->parts->until_ms;
+}
+
+void parts_fill_request(const struct waiting_job *w, struct line_request *rq)
+{
+	rq->held = w->parts ? w->parts->nodes : NULL;
+	rq->held_count = parts_count(w);
+	rq->further_nodes = MAX(w->record->nodes, 1) - 1 - parts_count(w);
+}
+
+/* ------------------------------------------------------------------ the two rules */
+
+static bool lists(const uint64_t *jobs, size_t count, uint64_t job)
+{
+	for (size_t i = 0; i < count; i++)
+		if (jobs[i] == job)
+			return true;
+	return false;
+}
+
+static struct waiting_job *find_waiting_leader(const struct job *part)
+{
+	struct waiting_job *w = part->spec->queue ? waiting_find(part->spec->queue->leader) : NULL;
+
+	return w && w->parts && lists(w->parts->jobs, w->parts->count, part->id) ? w : NULL;
+}
+
+static bool is_claimed(const struct job *part)
+{
+	const struct job *leader = jobs_find(part->d, part->spec->queue->leader);
+	const Mosix__QueueOptions *q =
+		leader && !job_has_ended(leader) ? leader->spec->queue : NULL;
+
+	return find_waiting_leader(part) || (q && lists(q->parts, q->n_parts, part->id));
+}
+
+static bool is_on_lost_node(const struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	return !n || node_is_lost(n);
+}
+
+/* Returns a part that @j has lost, or 0. */
+static uint64_t find_lost_part(const struct job *j)
+{
+	for (size_t i = 0; j->spec->queue && i < j->spec->queue->n_parts; i++) {
+		const struct job *part = jobs_find(j->d, j->spec->queue->parts[i]);
+
+		if (!part || job_has_ended(part) || is_on_lost_node(part))
+			return j->spec->queue->parts[i];
+	}
+	return 0;
+}
+
+void parts_tick(struct mosixd *d)
+{
+	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
+		if (!j->spec->queue || job_has_ended(j) || j->life.is_killed)
+			continue;
+		if (j->spec->queue->leader && !is_claimed(j))
+			job_kill(j, "its job no longer needs this part");
+		else if (job_is_under_way(j) && find_lost_part(j))
+			(void)job_signal(j, SIGKILL, NULL);
+	}
+}
+
+static void on_check(struct ev_loop *loop, struct ev_timer *t, int revents)
+{
+	parts_tick(t->data);
+}
+
+static void check_soon(struct mosixd *d)
+{
+	if (!check.data)
+		timer_init(&check, on_check, d);
+	timer_soon(d->loop, &check);
+}
+
+void parts_release(struct mosixd *d, struct waiting_job *w)
+{
+	if (!w->parts)
+		return;
+	w->overdue_holds += parts_are_overdue(w);
+	asking_decline(d, &w->parts->grant);
+	free(steal_ptr(w->parts));
+	check_soon(d);
+}
+
+struct waiting_job *parts_on_job_recorded(const struct job *j)
+{
+	struct waiting_job *w = job_is_under_way(j) ? find_waiting_leader(j) : NULL;
+
+	if (!w || w->parts->grant.node != j->copy.node)
+		return NULL;
+	w->parts->grant.node = 0;
+	return w;
+}
+
+struct waiting_job *parts_on_job_ended(const struct job *j)
+{
+	if (j->spec->queue && (j->spec->queue->leader || j->spec->queue->n_parts))
+		check_soon(j->d);
+	return find_waiting_leader(j);
+}
+
+void parts_on_job_ending(struct job *j)
+{
+	const uint64_t lost = j->end.status && !j->end.lost ? find_lost_part(j) : 0;
+
+	if (!lost || j->life.is_killed || j->spec->queue->was_told_to_end || job_may_start_again(j))
+		return;
+	j->end.lost = true;
+	snprintf(j->end.reason, sizeof(j->end.reason),
+		 "its part %s on another node has ended, or that node is dead", jobid_str(lost).s);
+}
+
+/* ------------------------------------------------------------------ starts */
+
+static int64_t hold_seconds(const struct waiting_job *w)
+{
+	return (int64_t)HOLD_SECONDS << MIN(w->overdue_holds, HOLD_DOUBLINGS);
+}
+
+static int begin_gathering(struct waiting_job *w)
+{
+	uint8_t key[KEY_BYTES];
+	const int r = key_random(key, sizeof(key));
+
+	w->parts = r < 0 ? NULL : calloc(1, sizeof(*w->parts));
+	if (!w->parts)
+		return r < 0 ? r : -ENOMEM;
+	for (size_t i = 0; i < sizeof(key); i++)
+		snprintf(w->parts->key + 2 * i, 3, "%02x", key[i]);
+	w->parts->until_ms = clock_ms() + hold_seconds(w) * 1000;
+	return 0;
+}
+
+/* Names each field that a part takes from its job. The result borrows from @from. */
+static Mosix__JobSpec inherit(const Mosix__JobSpec *from)
+{
+	Mosix__JobSpec s = MOSIX__JOB_SPEC__INIT;
+
+	s.has_uid = s.has_gid = s.has_home = s.has_user_is_listed = s.has_job = true;
+	s.has_umask = s.has_nice = s.has_job_class = s.has_memory_hint = true;
+	s.has_scratch = s.has_home_shm = s.has_any_cpu = s.has_tethered = s.has_home_numbers = true;
+	s.name = from->name;
+	s.uid = from->uid;
+	s.gid = from->gid;
+	s.home = from->home;
+	s.groups = from->groups;
+	s.n_groups = from->n_groups;
+	s.user_is_listed = from->user_is_listed;
+	s.session_groups = from->session_groups;
+	s.n_session_groups = from->n_session_groups;
+	s.rlimits = from->rlimits;
+	s.n_rlimits = from->n_rlimits;
+	s.umask = from->umask;
+	s.nice = from->nice;
+	s.scheduling = from->scheduling;
+	s.job_class = from->job_class;
+	s.memory_hint = from->memory_hint;
+	s.scratch = from->scratch;
+	s.home_shm = from->home_shm;
+	s.any_cpu = from->any_cpu;
+	s.tethered = from->tethered;
+	s.home_numbers = from->home_numbers;
+	return s;
+}
+
+static Mosix__JobStart *make_request(const struct waiting_job *w)
+{
+	static const char program[] = LIBEXECDIR "/mosix-rshd";
+	_cleanup_(msg_freep) Mosix__JobStart *own = waiting_request(w);
+	ProtobufCBinaryData argv = {strlen(program), (uint8_t *)program};
+	Mosix__StdioKind stdio[3] = {MOSIX__STDIO_KIND__STDIO_NULL, MOSIX__STDIO_KIND__STDIO_NULL,
+				     MOSIX__STDIO_KIND__STDIO_NULL};
+	Mosix__QueueOptions queue = waiting_options(w);
+	Mosix__JobStart m = MOSIX__JOB_START__INIT;
+	Mosix__JobSpec s;
+
+	if (!own)
+		return NULL;
+	s = inherit(own->spec);
+	s.has_detach = s.has_resident = s.has_lock = s.has_user_placed = s.has_cwd = true;
+	s.detach = s.resident = s.lock = s.user_placed = true;
+	s.cwd = (ProtobufCBinaryData){1, (uint8_t *)"/"};
+	s.argv = &argv;
+	s.n_argv = 1;
+	s.stdio = stdio;
+	s.n_stdio = 3;
+	/* This only tells the node when the room will be free. */
+	s.has_time_limit = w->record->time_limit != 0;
+	s.time_limit = (uint32_t)MIN(w->record->time_limit + hold_seconds(w), UINT32_MAX);
+	queue.has_retries = queue.has_may_requeue = queue.has_array_job = false;
+	queue.has_leader = true;
+	queue.leader = w->record->job;
+	s.queue = &queue;
+	m.spec = &s;
+	return msg_copy(&m.base);
+}
+
+int parts_add(struct mosixd *d, struct waiting_job *w, struct grant_ref grant, struct err *e)
+{
+	_cleanup_(msg_freep) Mosix__JobStart *m = make_request(w);
+	const struct job_turn turn = {grant.node, grant.serial, 1};
+	int r = w->parts ? 0 : begin_gathering(w);
+
+	if (r < 0 || !m || variables_set_part(m->spec, w->parts->key) < 0) {
+		asking_decline(d, &grant);
+		return err_sys(e, r < 0 ? r : -ENOMEM, "cannot describe a part of the job");
+	}
+	w->parts->grant = grant;
+	r = job_admit_later(d, m->spec, e);
+	if (r == 0)
+		r = job_set_number(d, m->spec, e);
+	if (r < 0)
+		return r;
+	w->parts->jobs[w->parts->count] = m->spec->job;
+	w->parts->nodes[w->parts->count++] = grant.node;
+	return job_start_granted(d, NULL, m, NULL, &turn, e);
+}
+
+int parts_describe(struct mosixd *d, const struct waiting_job *w, uint32_t node, Mosix__JobSpec *s)
+{
+	const struct node *nodes[NEED_NODES_MAX] = {nodes_find(d, node)};
+	const struct held_parts *p = w->parts;
+
+	if (!p)
+		return 0;
+	s->queue->parts = calloc(p->count, sizeof(*s->queue->parts));
+	if (!s->queue->parts)
+		return -ENOMEM;
+	for (uint32_t i = 0; i < p->count; i++) {
+		s->queue->parts[s->queue->n_parts++] = p->jobs[i];
+		nodes[i + 1] = nodes_find(d, p->nodes[i]);
+		if (!nodes[i + 1])
+			return -ENOMEM;
+	}
+	return variables_set_nodes(s, nodes, p->count + 1, p->key);
+}

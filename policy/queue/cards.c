@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Matches the models of GPUs; see cards.h. */
+#include "policy/queue/cards.h"
+
+#include <ctype.h>
+
+static bool is_in_word(const char *p)
+{
+	return isalnum((unsigned char)*p);
+}
+
+static bool has_words_at(const char *model, const char *pattern)
+{
+	for (; *pattern; pattern++) {
+		if (!is_in_word(pattern))
+			continue;
+		while (*model && !is_in_word(model))
+			model++;
+		if (tolower((unsigned char)*model++) != tolower((unsigned char)*pattern))
+			return false;
+	}
+	return !is_in_word(model);
+}
+
+static bool has_words(const char *model, const char *pattern)
+{
+	for (const char *p = model; *p; p++)
+		if (is_in_word(p) && (p == model || !is_in_word(p - 1)) && has_words_at(p, pattern))
+			return true;
+	return !*pattern;
+}
+
+uint64_t cards_of_model(const struct cards *c, const char *pattern)
+{
+	uint64_t found = 0;
+
+	for (unsigned int slot = 0; c && slot < CARDS_MAX; slot++)
+		if (c->present >> slot & 1 && has_words(c->models[slot], pattern))
+			found |= UINT64_C(1) << slot;
+	return found;
+}
+
+uint64_t cards_choose(const struct cards *c, uint64_t free, const struct need *need)
+{
+	uint64_t left = need->gpus ? free & cards_of_model(c, need->gpu_model) : 0;
+	const uint64_t all = left;
+
+	for (uint32_t i = 0; i < need->gpus; i++) {
+		if (!left)
+			return 0;
+		left &= left - 1;
+	}
+	return all & ~left;
+}
