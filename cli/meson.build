@@ -93,7 +93,6 @@ mosix_run = executable('mosix-run',
   kwargs: deputy_linkage,
   install: true,
 )
-install_data('mosix-rsh', install_dir: get_option('bindir'))
 install_data('run/wide/sitecustomize.py', 'run/wide/wide.R', install_dir: libexecdir / 'wide')
 
 dep_jansson = dependency('jansson', version: '>= 2.10').as_system()
@@ -209,3 +208,6 @@ mosix_batch = executable('mosix-batch',
   dependencies: [dep_deputy, dep_jansson, dependency('libxxhash').as_system()],
   install: true,
 )
+
+subdir('rsh')
+subdir('slurm')

@@ -1,0 +1,1 @@
+install_data('mosix-rsh', install_dir: get_option('bindir'))

@@ -1,0 +1,1 @@
+# Slurm's commands, as a translation into requests to mosixd.
