@@ -73,8 +73,7 @@ static uint64_t parse_size(struct argp_state *state, const char *text)
 	return (uint64_t)(mib * (1 << 20));
 }
 
-/* Returns the seconds of a time in one of Slurm's forms, or 0. */
-static double clock_time_seconds(const char *text)
+double queue_clock_time_seconds(const char *text)
 {
 	static const struct {
 		const char *separators;
@@ -106,7 +105,7 @@ static uint32_t parse_time_limit(struct argp_state *state, const char *text)
 	double seconds;
 
 	if (!quantity_parse(text, QUANTITY_SECONDS, 1, UINT32_MAX, &seconds))
-		seconds = clock_time_seconds(text);
+		seconds = queue_clock_time_seconds(text);
 	if (seconds < 1 || seconds > UINT32_MAX)
 		argp_error(
 			state,

@@ -29,6 +29,9 @@ extern const struct argp_child queue_options_children[];
 /* Returns false unless @text is a number from -PRIORITY_MAX to PRIORITY_MAX. */
 bool queue_priority_parse(const char *text, int32_t *ret);
 
+/* Returns the seconds of a time in one of Slurm's forms with ':' or '-', or 0. */
+double queue_clock_time_seconds(const char *text);
+
 /* Sets the GPUs of @m from "[MODEL:]N". Returns false if @text is not that. @m borrows from it. */
 bool queue_gpus_parse(char *text, Mosix__QueueOptions *m);
 

@@ -92,6 +92,7 @@ struct run_opts {
 	uint32_t time_limit;                   /* seconds; 0: none */
 	const char *on_end;                    /* a shell command, or NULL */
 	const char *copy_script;               /* a word of argv; "": the script; NULL: none */
+	bool carries_script;                   /* no word of argv is a script to watch */
 	uint64_t serial, waiting_job;          /* as in JobStart */
 	/* If not NULL, the start waits for a mosixd that does not run, and sets this meanwhile. */
 	bool *awaits_daemon;

@@ -255,7 +255,7 @@ static void set_queue(struct parts *p, const struct run_opts *o)
 	p->start.has_serial = p->start.has_waiting_job = o->queue != NULL;
 	p->start.serial = o->serial;
 	p->start.waiting_job = o->waiting_job;
-	if (o->queue && !o->restore)
+	if (o->queue && !o->restore && !o->carries_script)
 		script_list_fill(&p->scripts, o->argv);
 	p->start.scripts = p->scripts.list;
 	p->start.n_scripts = p->scripts.count;
