@@ -102,7 +102,9 @@ Each job runs in its own container.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret, Landlock, mseal and pkey_alloc. The same
   applies to multipath TCP, core scheduling and CPUID faulting. Programs that have a fallback use it.
-  A job that never moves (*mosix-run -h* or *--resident*) can use all of them.
+  A job that never moves (*mosix-run -h* or *--resident*) can use all of them. It cannot be saved or
+  parked while a process has restricted itself with Landlock, mseal, protection keys, core scheduling
+  or CPUID faulting. A restore loses the keys in its keyrings.
 
 # LIMITS
 

@@ -140,3 +140,64 @@ for call in (462, 0, 0, 0), (330, 0, 0), (157, 62, 1, 0, 0, 0), (158, 0x1012, 0)
     print(c.syscall(*call), errno.errorcode[ctypes.get_errno()])' | xargs)" "-1 ENOSYS -1 ENOSYS -1 EINVAL -1 ENODEV"
 }
 try "a job gets no restriction that a move would lift: mseal, protection keys, core scheduling, CPUID faults" not_offered
+
+# The job has two threads, of which only the second restricts itself.
+bound_job() { # RESTRICTION
+	job_dir "$1"
+	lab push n1 - "$job_base/work/$1/job.py" <<-'PY'
+		import ctypes, mmap, os, sys, threading, time
+		call, word = ctypes.CDLL(None).syscall, ctypes.c_long
+		page = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE)
+		address = word(ctypes.addressof(ctypes.c_char.from_buffer(page)))
+		def work():
+		    failed = {"nothing": lambda: 0,
+		        "Landlock": lambda: call(446, fd := call(444, ctypes.byref(word(1 << 11)), word(8), 0), 0) or call(3, fd),
+		        "mseal": lambda: call(462, address, word(4096), word(0)),
+		        "protection": lambda: call(329, address, word(4096), word(3), call(330, word(0), word(0))) or call(330, word(0), word(0)) < 0,
+		        "core": lambda: call(157, 62, word(1), word(0), word(0), word(0)),
+		        "CPUID": lambda: call(158, 0x1012, word(0))}[sys.argv[1]]()
+		    before = os.listdir("/proc/self/fd"), os.listdir("/proc/self/task")
+		    print("lacking\nall" if failed else "all", flush=True)
+		    while not os.path.exists("go"):
+		        time.sleep(0.02)
+		    os._exit(before != (os.listdir("/proc/self/fd"), os.listdir("/proc/self/task")))
+		threading.Thread(target=work).start()
+	PY
+	job_start "$1" -h -- "python3 job.py $1"
+	wait_for 20 shown "$1"
+	lab sh n1 grep -q lacking "$job_base/work/$1/out" || return 0
+	finish "$1"
+	skip "this machine lacks it"
+}
+save() { lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id "$1")" "work/$1/saved"; }
+finish() {
+	lab sh -u "$job_user" n1 touch "work/$1/go"
+	job_wait "$1" 20
+}
+
+prevents_saving() {
+	bound_job "$1"
+	assert_match "$(fails save "$1" 2>&1)" "python3. has restricted itself with $1"
+	assert_match "$(fails lab sh n1 mosixctl park "$(job_id "$1")" 2>&1)" "has restricted itself with $1"
+	finish "$1"
+}
+try "a job with -h is neither saved nor parked under Landlock" prevents_saving Landlock
+try "nor with sealed memory" prevents_saving mseal
+try "nor with a protection key" prevents_saving protection
+try "nor with core scheduling" prevents_saving core
+try "nor with CPUID faulting" prevents_saving CPUID
+
+# A second checkpoint would find what the first has left behind.
+unrestricted() {
+	bound_job nothing
+	lab sh n1 mosixctl kill -STOP "$(job_id nothing)"
+	wait_for 10 lab sh n1 pgrep -r T -f 'job.py nothing'
+	save nothing
+	lab sh n1 pgrep -r T -f 'job.py nothing'
+	lab sh n1 mosixctl kill -CONT "$(job_id nothing)"
+	wait_for 10 fails lab sh n1 pgrep -r T -f 'job.py nothing'
+	save nothing
+	finish nothing
+	lab sh -u "$job_user" n1 sh -c 'cd work/nothing; timeout -s KILL 30 mosix-run --restore saved'
+}
+try "without them it is saved, also while it is stopped, and notices nothing" unrestricted

@@ -14,6 +14,7 @@
 
 #include "ckpt/engine/write_watch.h"
 #include "ckpt/locks/lock_outcome.h"
+#include "ckpt/state/lost_restrictions.h"
 #include "ckpt/state/own_terminals.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -630,6 +631,11 @@ static void pack_for_dump(struct guest *g)
 	struct engine_dump d = describe_dump(&g->copy);
 	struct err e = {0};
 
+	if (job_spec_never_moves(g->copy.spec) &&
+	    lost_restrictions_check(g->copy.cgroup, g->copy.init, FREEZE_MS, &e) < 0) {
+		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		return;
+	}
 	if (find_own_settings(&g->copy, &settings, &e) < 0 ||
 	    pack_state(g, &state, &d.state_len, &e) < 0) {
 		GUEST_STEP(g, FAILED, .text = e.text);
