@@ -41,6 +41,7 @@
 #include "daemon/cluster/pending_requests.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/guest_pool.h"
+#include "daemon/copies/mount_news.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/startup.h"
@@ -201,6 +202,7 @@ void mosixd_free(struct mosixd *d)
 	memory_guard_free(d);
 	jobs_cgroup_done();
 	guest_pool_free(d);
+	mount_news_free(d);
 	link_room_free(d);
 	nodes_free(d);
 	pending_requests_free(d);

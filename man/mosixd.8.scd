@@ -161,6 +161,9 @@ _/run/mosix/gateway.lock_, _/run/mosix/reserved-memory_
 	Empty files, whose locks admit one *mosix-gateway*(8) at a time and reserve memory for
 	incoming moves.
 
+_/run/mosix/mount-rules_\*
+	The restricted mounts of each other node, for its jobs here, and a pipe that announces changes.
+
 _/run/mosix/incarnation_, _/var/lib/mosix/mfs-era_
 	Let other nodes notice that the daemon has restarted, and that this node has lost power.
 

@@ -128,6 +128,8 @@ static const struct message_info table[] = {
 	ROW(PARK_REQUEST,        D(park_request),        2 * KIB,     0,          PEER),
 	ROW(PARK_REFUSED,        D(park_request),        2 * KIB,     0,          PEER),
 
+	ROW(MOUNT_RULES,         D(mount_rules),         LARGE,       0,          PEER),
+
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  FROM_USER),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED,           D(job_ended),           SMALL,       0,          TO_USER),

@@ -137,7 +137,8 @@ struct engine_restore {
 	bool own_network;       /* see struct engine_dump */
 	bool at_home;
 	const struct Mosix__Scheduling *scheduling; /* as in the job's spec; may be NULL */
-	struct engine_home home;                    /* if zeroed, the job gets no later mounts */
+	struct engine_home home;                    /* for later mounts at home; or zeroed */
+	uint32_t away_from;                         /* for those elsewhere: home's number; or 0 */
 	/* The job gets this seccomp filter, or none if NULL. Init and @placeholder never do. */
 	const struct sock_fprog *tether;
 	uint32_t placeholder;

@@ -22,6 +22,7 @@
 #include "common/fd.h"
 #include "common/files/mount_point.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
@@ -82,9 +83,80 @@ static bool is_stale(const struct mount_table *home, const struct mountinfo *of_
 	return of_job->shared && !has_equal(home, of_job, false);
 }
 
+static uint64_t flags_of_rule(const Mosix__MountRule *rule)
+{
+	return (rule->no_exec ? MOUNT_ATTR_NOEXEC : 0) |
+	       (rule->no_symlinks ? MOUNT_ATTR_NOSYMFOLLOW : 0);
+}
+
+static uint64_t flags_of_mount(const struct mountinfo *m)
+{
+	return (strstr(m->mount_options, "noexec") ? MOUNT_ATTR_NOEXEC : 0) |
+	       (strstr(m->mount_options, "nosymfollow") ? MOUNT_ATTR_NOSYMFOLLOW : 0);
+}
+
+/* Returns the rule for @point, or else that of the automounter above it, or NULL. */
+static const Mosix__MountRule *find_rule(const Mosix__MountRules *rules, const char *point)
+{
+	const Mosix__MountRule *found = NULL;
+
+	for (size_t i = 0; rules && i < rules->n_list; i++) {
+		const Mosix__MountRule *rule = rules->list[i];
+
+		if (rule->automounter ? path_is_within(point, rule->point)
+				      : !strcmp(point, rule->point))
+			found = rule;
+	}
+	return found;
+}
+
+/*
+ * Returns the flags that the job's mount @m should have. The bind of an expired automount stays as
+ * it is, because a lookup of its point would start the automounter again.
+ */
+static uint64_t wanted_flags(const Mosix__MountRules *rules, const struct mountinfo *m)
+{
+	const Mosix__MountRule *rule = m->shared ? find_rule(rules, m->point) : NULL;
+
+	if (!m->shared || (rule && rule->automounter))
+		return flags_of_mount(m);
+	return rule ? flags_of_rule(rule) : 0;
+}
+
+/* A mount without flags needs a bind only so that it does not get those of the bind above it. */
+static bool needs_bind(const struct mount_table *job, const Mosix__MountRule *rule)
+{
+	const struct mountinfo *m = mount_table_holder(job, rule->point);
+
+	return m && !rule->automounter && strcmp(m->point, rule->point) != 0 &&
+	       (flags_of_rule(rule) || m->shared);
+}
+
+static bool has_other_flags(const Mosix__MountRules *rules, const struct mount_table *job)
+{
+	for (size_t i = 0; i < job->count; i++)
+		if (wanted_flags(rules, &job->lines[i]) != flags_of_mount(&job->lines[i]))
+			return true;
+	return false;
+}
+
+unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
+				       const struct mount_table *job)
+{
+	unsigned int found = has_other_flags(rules, job) ? LATER_MOUNTS_MISSING : 0;
+
+	for (size_t i = 0; rules && i < rules->n_list; i++)
+		found |= needs_bind(job, rules->list[i]) ? LATER_MOUNTS_MISSING : 0;
+	for (size_t i = 0; i < job->count; i++)
+		if (job->lines[i].shared && !find_rule(rules, job->lines[i].point))
+			found |= LATER_MOUNTS_STALE;
+	return found;
+}
+
 unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job)
 {
-	unsigned int found = 0;
+	_cleanup_(msg_freep) void *rules = mount_rules_of(home);
+	unsigned int found = has_other_flags(rules, job) ? LATER_MOUNTS_MISSING : 0;
 
 	for (size_t i = 0; i < home->count; i++)
 		found |= is_missing(job, &home->lines[i]) ? LATER_MOUNTS_MISSING : 0;
@@ -102,6 +174,8 @@ unsigned int later_mounts_compare(const struct mount_table *home, const struct m
 struct update {
 	const struct later_mounts_job *job;
 	struct mount_table home_before, of_job, home_after;
+	Mosix__MountRules *rules;
+	int mountinfo; /* of the job */
 };
 
 static void update_done(struct update *u)
@@ -109,6 +183,8 @@ static void update_done(struct update *u)
 	mount_table_done(&u->home_before);
 	mount_table_done(&u->of_job);
 	mount_table_done(&u->home_after);
+	msg_free(u->rules);
+	fd_close(u->mountinfo);
 }
 
 /* Opens @path in the mount namespace @ns, and stays there. Starts no automounter for @path. */
@@ -204,33 +280,124 @@ static void remove_mount(const struct update *u, const struct mountinfo *m)
 		(void)umount2(name, UMOUNT_NOFOLLOW);
 }
 
-/* Reads the mounts of the namespace @ns. @self is the caller's directory in /proc. */
+/* Changes the mount in place, so that the flags also reach what the job has open there. */
+static void adjust_flags(const struct update *u, const struct mountinfo *m)
+{
+	const uint64_t want = wanted_flags(u->rules, m), have = flags_of_mount(m);
+	struct mount_attr set = {.attr_set = want & ~have}, clear = {.attr_clr = have & ~want};
+	_cleanup_fd_ int fd = want == have ? -1 : open_in(u->job->ns, m->point);
+
+	if (fd < 0 || !find_type(fd, "", m))
+		return;
+	if (u->job->in_restore)
+		clear.attr_clr &= ~(uint64_t)MOUNT_ATTR_NOSYMFOLLOW;
+	if (!u->job->away_from) /* has_same_access() covers it, even for a mount without a rule */
+		clear.attr_clr &= ~(uint64_t)MOUNT_ATTR_NOEXEC;
+	if (mount_setattr(fd, "", AT_EMPTY_PATH, &set, sizeof(set)) < 0)
+		log_warn("Cannot restrict %s in a job: %s", m->point, strerror(errno));
+	/* Linux may have locked a noexec that comes from a mount of the container. */
+	(void)mount_setattr(fd, "", AT_EMPTY_PATH, &clear, sizeof(clear));
+}
+
+/* Returns 1, 0 if the user cannot see the rule's mount, or a negative errno. */
+static int add_bind(const struct update *u, const Mosix__MountRule *rule)
+{
+	const unsigned int by_descriptors = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
+	struct mount_attr attr = {.attr_set = flags_of_rule(rule)};
+	_cleanup_fd_ int point = open_in(u->job->ns, rule->point), tree = -1;
+
+	if (point < 0)
+		return 0;
+	tree = open_tree(point, "", AT_EMPTY_PATH | OPEN_TREE_CLONE);
+	if (tree < 0 || set_attributes(u, tree, MS_PRIVATE) < 0 ||
+	    set_attributes(u, tree, MS_SHARED) < 0 ||
+	    mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0)
+		return -errno;
+	return move_mount(tree, "", point, "", by_descriptors) < 0 ? -errno : 1;
+}
+
+static int read_job(struct update *u)
+{
+	mount_table_done(&u->of_job);
+	return mount_table_read_fd(&u->of_job, u->mountinfo);
+}
+
+static int update_away(struct update *u)
+{
+	int r = file_user_become(&u->job->user);
+
+	if (r == 0)
+		r = read_job(u);
+	for (size_t i = 0; r == 0 && u->rules && i < u->rules->n_list; i++) {
+		const Mosix__MountRule *rule = u->rules->list[i];
+		const int added = needs_bind(&u->of_job, rule) ? add_bind(u, rule) : 0;
+
+		if (added > 0)
+			r = read_job(u);
+		else if (added < 0)
+			log_warn("Cannot restrict %s in a job: %s", rule->point, strerror(-added));
+	}
+	for (size_t i = u->of_job.count; r == 0 && i-- > 0;) {
+		const struct mountinfo *m = &u->of_job.lines[i];
+
+		adjust_flags(u, m);
+		if (m->shared && !find_rule(u->rules, m->point))
+			remove_mount(u, m);
+	}
+	return r;
+}
+
+/* Opens the mountinfo of the namespace @ns. @self is the caller's directory in /proc. */
+static int open_table(int self, int ns)
+{
+	const int fd = setns(ns, CLONE_NEWNS) < 0 ? -1 : openat(self, "mountinfo", O_RDONLY);
+
+	return fd < 0 ? -errno : fd;
+}
+
 static int read_table(struct mount_table *ret, int self, int ns)
 {
-	_cleanup_fd_ int fd = setns(ns, CLONE_NEWNS) < 0 ? -1 : openat(self, "mountinfo", O_RDONLY);
+	_cleanup_fd_ int fd = open_table(self, ns);
 
-	return fd < 0 ? -errno : mount_table_read_fd(ret, fd);
+	return fd < 0 ? fd : mount_table_read_fd(ret, fd);
+}
+
+static int update_at_home(struct update *u, int self)
+{
+	int r = read_table(&u->home_before, self, u->job->home_ns);
+
+	if (r == 0)
+		r = read_job(u);
+	if (r == 0)
+		r = read_table(&u->home_after, self, u->job->home_ns);
+	if (r == 0)
+		r = file_user_become(&u->job->user);
+	if (r < 0)
+		return r;
+	u->rules = mount_rules_of(&u->home_after);
+	for (size_t i = u->of_job.count; i-- > 0;) {
+		if (is_stale(&u->home_after, &u->of_job.lines[i]))
+			remove_mount(u, &u->of_job.lines[i]);
+		else
+			adjust_flags(u, &u->of_job.lines[i]);
+	}
+	add_missing(u);
+	return 0;
 }
 
 static int update_mounts(const struct later_mounts_job *job)
 {
-	_cleanup_(update_done) struct update u = {.job = job};
+	_cleanup_(update_done) struct update u = {.job = job, .mountinfo = -1};
 	_cleanup_fd_ int self = open("/proc/self", O_PATH | O_CLOEXEC);
-	int r = self < 0 ? -errno : read_table(&u.home_before, self, job->home_ns);
 
-	if (r == 0)
-		r = read_table(&u.of_job, self, job->ns);
-	if (r == 0)
-		r = read_table(&u.home_after, self, job->home_ns);
-	if (r == 0)
-		r = file_user_become(&job->user);
-	if (r < 0)
-		return r;
-	for (size_t i = u.of_job.count; i-- > 0;)
-		if (is_stale(&u.home_after, &u.of_job.lines[i]))
-			remove_mount(&u, &u.of_job.lines[i]);
-	add_missing(&u);
-	return 0;
+	if (self < 0)
+		return -errno;
+	if (job->away_from)
+		u.rules = mount_rules_load(job->away_from);
+	u.mountinfo = open_table(self, job->ns);
+	if (u.mountinfo < 0)
+		return u.mountinfo;
+	return job->away_from ? update_away(&u) : update_at_home(&u, self);
 }
 
 int later_mounts_start_update(const struct later_mounts_job *job)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Gives a job at home the "later mounts": those of home that its container was not built with,
- * because home mounted them afterwards, or because an automounter provides them. Away from home the
- * job needs none, as /mfs crosses home's mount points.
+ * because home mounted them afterwards, or because an automounter provides them. Away from home
+ * /mfs crosses home's mount points, but ignores their flags. There a later mount is a bind of such
+ * a point onto itself, with the flags of home's rule (mount_rules.h).
  *
  * A later mount is marked as shared, which tells it from the container's mounts, as those are
  * private. It has no peers. Only an automounter is a slave of home's, so that the kernel passes on
@@ -16,21 +17,26 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/files/mount_rules.h"
 #include "ckpt/process/file_user.h"
 #include "common/system/mountinfo.h"
 
 enum later_mounts_difference {
-	LATER_MOUNTS_MISSING = 1, /* the job lacks a mount of home */
+	LATER_MOUNTS_MISSING = 1, /* the job lacks a mount of home, or has it with other flags */
 	LATER_MOUNTS_STALE = 2,   /* it has a later mount that home has unmounted */
 };
 
 /* Returns the flags of enum later_mounts_difference. */
 unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job);
+/* The same for a job away from its home, which has the @rules. They may be NULL. */
+unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
+				       const struct mount_table *job);
 
 struct later_mounts_job {
-	int home_ns, ns; /* descriptors of the mount namespaces of mosixd and of the job */
+	int home_ns, ns; /* descriptors of the mount namespaces of mosixd (or -1), and of the job */
 	struct file_user user;
-	bool in_restore; /* the mounts must follow no symbolic links yet (symlinks.h) */
+	bool in_restore;    /* the mounts must follow no symbolic links yet (symlinks.h) */
+	uint32_t away_from; /* the number of its home; 0 if it is there */
 };
 
 /*

@@ -233,7 +233,7 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 		start_mover(d);
 		return r;
 	}
-	if (strcmp(ev->script, "post-setup-namespaces") == 0 && d->cmd->has_home_ns)
+	if (strcmp(ev->script, "post-setup-namespaces") == 0)
 		r = destination_add_later_mounts(d);
 	if (strcmp(ev->script, "pre-resume") != 0)
 		return r < 0 ? r : criu_continue(d->criu, &d->err);

@@ -100,6 +100,8 @@ int destination_tether(struct destination *d);
 int destination_prepare_files(struct destination *d);
 /* Gives a job at home its later mounts, before criu opens its files. Returns the same. */
 int destination_add_later_mounts(struct destination *d);
+/* Gives those mounts home's nosymfollow again, after symlinks_follow(). */
+int destination_restrict_later_mounts(struct destination *d);
 /* Checks that the restored job has the right files. Returns the same. */
 int destination_compare_files(struct destination *d);
 /*

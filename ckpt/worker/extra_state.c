@@ -264,7 +264,9 @@ static int restore_terminals(struct destination *d)
 
 static int follow_symlinks(struct destination *d)
 {
-	return symlinks_follow(d->init, d->cmd->mounts, d->cmd->n_mounts);
+	const int r = symlinks_follow(d->init, d->cmd->mounts, d->cmd->n_mounts);
+
+	return r < 0 ? r : destination_restrict_later_mounts(d);
 }
 
 static int save_remote_locks(const struct saving *v)

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "ckpt/criu/criu_image.h"
@@ -27,6 +28,7 @@
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/message.h"
 
 #define STORE_END_MS 10000
 
@@ -183,14 +185,59 @@ int destination_prepare_files(struct destination *d)
 	return r < 0 ? r : prepare_ghosts(d);
 }
 
+static bool is_of_container(const struct destination *d, const char *point)
+{
+	for (size_t i = 0; i < d->cmd->n_mounts; i++)
+		if (!strcmp(d->cmd->mounts[i]->mountpoint, point))
+			return true;
+	return false;
+}
+
+/* True if home restricts a mount that the container lacks. Other moves need no child for it. */
+static bool has_later_rule(const struct destination *d, const Mosix__MountRules *rules)
+{
+	for (size_t i = 0; rules && i < rules->n_list; i++) {
+		const Mosix__MountRule *rule = rules->list[i];
+
+		if ((rule->no_exec || rule->no_symlinks) && !is_of_container(d, rule->point))
+			return true;
+	}
+	return false;
+}
+
+static int update_later_mounts(struct destination *d, bool in_restore)
+{
+	const uint32_t away_from = d->cmd->away_from;
+	_cleanup_fd_ int ns =
+		in_restore ? later_mounts_open_restored(d->init) : proc_open(d->init, "ns/mnt");
+	_cleanup_fd_ int home_ns = away_from ? -1 : tasks_copy_fd(getppid(), d->cmd->home_ns);
+	const struct later_mounts_job job = {home_ns, ns, d->user, in_restore, away_from};
+	int r = MIN(ns, away_from ? 0 : home_ns);
+
+	if (r >= 0)
+		r = later_mounts_update(&job);
+	return r < 0 ? err_sys(&d->err, r, "Cannot give the job all mounts of its home") : 0;
+}
+
 int destination_add_later_mounts(struct destination *d)
 {
-	_cleanup_fd_ int ns = later_mounts_open_restored(d->init);
-	_cleanup_fd_ int home_ns = ns < 0 ? ns : tasks_copy_fd(getppid(), d->cmd->home_ns);
-	const struct later_mounts_job job = {home_ns, ns, d->user, true};
-	const int r = home_ns < 0 ? home_ns : later_mounts_update(&job);
+	_cleanup_(msg_freep) void *rules =
+		d->cmd->away_from ? mount_rules_load(d->cmd->away_from) : NULL;
 
-	return r < 0 ? err_sys(&d->err, r, "Cannot give the job all mounts of its home") : 0;
+	return d->cmd->has_home_ns || has_later_rule(d, rules) ? update_later_mounts(d, true) : 0;
+}
+
+int destination_restrict_later_mounts(struct destination *d)
+{
+	_cleanup_(mount_table_done) struct mount_table job = {0};
+	const int r = mount_table_read(&job, d->init);
+
+	if (!d->cmd->has_home_ns && !d->cmd->away_from)
+		return 0;
+	for (size_t i = 0; r == 0 && i < job.count; i++)
+		if (job.lines[i].shared)
+			return update_later_mounts(d, false);
+	return r;
 }
 
 static int protect_init(const struct destination *d)

@@ -160,3 +160,13 @@ const struct mountinfo *mount_table_by_id(const struct mount_table *t, uint64_t 
 			return &t->lines[i];
 	return NULL;
 }
+
+const struct mountinfo *mount_table_holder(const struct mount_table *t, const char *path)
+{
+	const struct mountinfo *holder = mount_table_at(t, "/");
+
+	for (const struct mountinfo *m = holder; m && m < t->lines + t->count; m++)
+		if (m->parent == holder->id && path_is_within(path, m->point))
+			holder = m;
+	return holder;
+}

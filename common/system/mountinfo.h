@@ -54,5 +54,7 @@ void mount_table_done(struct mount_table *t);
 /* Return the first line for that mount point, or the line with that id; or NULL. */
 const struct mountinfo *mount_table_at(const struct mount_table *t, const char *point);
 const struct mountinfo *mount_table_by_id(const struct mount_table *t, uint64_t id);
+/* Returns the mount on which the absolute @path lies, or NULL if the table lacks "/". */
+const struct mountinfo *mount_table_holder(const struct mount_table *t, const char *path);
 
 #endif

@@ -51,6 +51,7 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->keeps_files = TEST_NUMBER("node/keeps-files", 1) != 0;
 	m->has_residents = true;
 	m->residents = TEST_NUMBER("node/residents", 1) != 0;
+	m->has_mount_rules = m->mount_rules = true;
 	m->has_home_shm = true;
 	m->home_shm = TEST_NUMBER("node/home-shm", 1) != 0;
 	m->has_restores_stashes = true;

@@ -24,6 +24,7 @@
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
+#include "daemon/copies/mount_news.h"
 #include "proto/messages.h"
 
 #define GUEST_PROGRAM LIBEXECDIR "/mosix-guest"
@@ -189,6 +190,7 @@ static void follow_mounts(struct guest_pool *s)
 
 	if (epoll_wait(s->changes_fd, &edge, 1, 0) == 0)
 		return;
+	mount_news_note_change(s->d);
 	dismiss_all(s);
 	for (struct stock *k = &s->stocks[1]; k <= &s->stocks[STOCKS_MAX]; k++)
 		close_stock(k);

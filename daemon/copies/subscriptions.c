@@ -7,6 +7,7 @@
 #include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
+#include "daemon/copies/mount_news.h"
 #include "daemon/copies/stray_datagrams.h"
 
 static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
@@ -17,6 +18,7 @@ static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
 
 static void on_link_up(struct node *n)
 {
+	mount_news_on_link_up(n);
 	mfs_notices_send(n->d);
 	copies_node_up(n);
 }
@@ -51,6 +53,7 @@ MESSAGE_HANDLER(copies_on_kill_answer)
 MESSAGE_HANDLER(copies_on_link)
 MESSAGE_HANDLER(copies_on_link_up)
 MESSAGE_HANDLER(copies_on_link_down)
+MESSAGE_HANDLER(mount_news_on_rules)
 
 static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_GUEST_START, call_copies_on_start},
@@ -68,6 +71,7 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_LINK, call_copies_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, call_copies_on_link_up},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_copies_on_link_down},
+	{MOSIX__MSG_TYPE__MSG_MOUNT_RULES, call_mount_news_on_rules},
 	{0},
 };
 

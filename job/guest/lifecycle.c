@@ -268,13 +268,14 @@ int guest_job_adopt(struct guest *g, pid_t init, struct err *e)
 	return life.init_fd < 0 ? err_sys(e, -errno, "cannot watch the job's first process") : 0;
 }
 
-static int prepare_at_home(void *arg, pid_t init, struct err *e)
+static int prepare_container(void *arg, pid_t init, struct err *e)
 {
 	struct guest *g = arg;
 	int r = mount_watch_prepare(g->mounts, init, e);
 
-	if (r >= 0)
-		r = splitter_start(&g->copy, g->daemon, streams_stdio(g->streams), e);
+	if (r < 0 || !job_copy_is_at_home(&g->copy))
+		return r;
+	r = splitter_start(&g->copy, g->daemon, streams_stdio(g->streams), e);
 	return r < 0 ? r : watcher_process_start(&g->copy, init, e);
 }
 
@@ -318,7 +319,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.spec = &life.init_spec,
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
 		.arg = g->network,
-		.add_mounts = job_copy_is_at_home(&g->copy) ? prepare_at_home : NULL,
+		.add_mounts = prepare_container,
 		.mounts_arg = g,
 	};
 

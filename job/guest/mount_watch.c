@@ -11,6 +11,8 @@
 #include "ckpt/files/later_mounts.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/job_id.h"
+#include "common/net/message.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
@@ -25,25 +27,33 @@ struct mount_watch {
 	int home_ns, ns; /* the mount namespaces of mosixd and of the job */
 	int mountinfo;   /* of @home_ns */
 	int changes;     /* epoll on it: the file is always readable, so only edges count */
-	int pidfd;       /* of the child that updates the job's mounts */
+	int rule_changes, job_mountinfo; /* take its place in that epoll away from home */
+	int pidfd;                       /* of the child that updates the job's mounts */
 	ev_io changes_io, child_io;
 	ev_timer pause, retry;
 };
 
 static struct later_mounts_job job_of(const struct mount_watch *w, int ns)
 {
-	return (struct later_mounts_job){w->home_ns, ns, job_spec_user(w->copy->spec), false};
+	return (struct later_mounts_job){w->home_ns, ns, job_spec_user(w->copy->spec), false,
+					 job_copy_is_at_home(w->copy) ? 0
+								      : jobid_home(w->copy->job)};
 }
 
 /* Returns the flags of enum later_mounts_difference, or 0 if process @init has ended. */
 static unsigned int difference(const struct mount_watch *w, pid_t init)
 {
 	_cleanup_(mount_table_done) struct mount_table home = {0}, job = {0};
+	_cleanup_(msg_freep) void *rules = NULL;
 
-	if (!init || mount_table_read_fd(&home, w->mountinfo) < 0 ||
-	    mount_table_read(&job, init) < 0)
+	if (!init || mount_table_read(&job, init) < 0)
 		return 0;
-	return later_mounts_compare(&home, &job);
+	if (job_copy_is_at_home(w->copy))
+		return mount_table_read_fd(&home, w->mountinfo) < 0
+			       ? 0
+			       : later_mounts_compare(&home, &job);
+	rules = mount_rules_load(jobid_home(w->copy->job));
+	return later_mounts_compare_away(rules, &job);
 }
 
 /* Further changes wait in the epoll instance until the child has ended and the pause is over. */
@@ -114,22 +124,47 @@ int mount_watch_prepare(void *watch, pid_t init, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot give the job all mounts of its home") : 0;
 }
 
+/* @fd may be a negative errno, which is then the result. */
+static int watch_edges(const struct mount_watch *w, int fd)
+{
+	struct epoll_event edges = {.events = EPOLLIN | EPOLLET};
+
+	if (fd < 0)
+		return fd;
+	return epoll_ctl(w->changes, EPOLL_CTL_ADD, fd, &edges) < 0 ? -errno : 0;
+}
+
+/* Linux detaches a bind when /mfs gives its mount point another inode, so the job's mounts count.
+ */
+static int watch_away(struct mount_watch *w)
+{
+	int r;
+
+	w->rule_changes = mount_rules_open_changes();
+	w->job_mountinfo = proc_open(w->copy->init, "mountinfo");
+	r = watch_edges(w, w->rule_changes);
+	/* A job that has just ended has no mountinfo. */
+	return r < 0 || w->job_mountinfo < 0 ? r : watch_edges(w, w->job_mountinfo);
+}
+
 /*
  * epoll reports a first edge at once, which covers any change before this call. The start or the
  * restore has just updated the mounts, so a pause comes first.
  */
 int mount_watch_start(struct mount_watch *w, int ns)
 {
-	struct epoll_event edges = {.events = EPOLLIN | EPOLLET};
+	int r;
 
-	if (!job_copy_is_at_home(w->copy) || ns < 0)
+	if (ns < 0)
 		return 0;
 	w->ns = ns;
 	w->changes = epoll_create1(EPOLL_CLOEXEC);
-	if (w->changes < 0 || epoll_ctl(w->changes, EPOLL_CTL_ADD, w->mountinfo, &edges) < 0)
+	if (w->changes < 0)
 		return -errno;
-	ev_timer_again(event_loop, &w->pause);
-	return 0;
+	r = job_copy_is_at_home(w->copy) ? watch_edges(w, w->mountinfo) : watch_away(w);
+	if (r == 0)
+		ev_timer_again(event_loop, &w->pause);
+	return r;
 }
 
 void mount_watch_stop(struct mount_watch *w)
@@ -138,6 +173,8 @@ void mount_watch_stop(struct mount_watch *w)
 	ev_timer_stop(event_loop, &w->retry);
 	watch_close(&w->child_io, &w->pidfd);
 	watch_close(&w->changes_io, &w->changes);
+	w->rule_changes = fd_close(w->rule_changes);
+	w->job_mountinfo = fd_close(w->job_mountinfo);
 }
 
 struct engine_home mount_watch_home(const struct mount_watch *w)
@@ -158,6 +195,8 @@ int mount_watch_new(struct mount_watch **ret, const struct job_copy *copy)
 				  .ns = -1,
 				  .mountinfo = steal_fd(&mountinfo),
 				  .changes = -1,
+				  .rule_changes = -1,
+				  .job_mountinfo = -1,
 				  .pidfd = -1};
 	ev_io_init(&w->changes_io, on_change, -1, 0);
 	ev_io_init(&w->child_io, on_updated, -1, 0);

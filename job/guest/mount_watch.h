@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Follows home's mounts and unmounts while the job runs there, and repeats them in the job
- * (ckpt/files/later_mounts.h). Does nothing on other nodes.
+ * Follows home's mounts and unmounts, and repeats them in the job (ckpt/files/later_mounts.h). On
+ * other nodes it follows home's mount rules.
  */
 #ifndef MOSIX_JOB_GUEST_MOUNT_WATCH_H
 #define MOSIX_JOB_GUEST_MOUNT_WATCH_H

@@ -103,6 +103,68 @@ restrictions() {
 }
 try "noexec and nosymfollow hold on every node, and after moves" restrictions
 
+# restricted NAME OPTIONS: like mount_at, with a library, a program, a link to it and data
+restricted() {
+	mount_at "$1"
+	lab sh n1 sh -ec "cd $top/$1; cp -L /usr/lib/*/libz.so.1 libz.so; cp /bin/true program; ln -s name link
+		mount -o remount,bind,$2 ."
+}
+# tries DIRECTORY: prints a command that says what the job can do there
+tries() {
+	echo "python3 -c 'import ctypes, mmap, os
+f = open(\"$1/libz.so\")
+for word, step in dict(map=lambda: mmap.mmap(f.fileno(), 0, prot=mmap.PROT_READ), load=lambda: ctypes.CDLL(f.name),
+		run=lambda: os.spawnl(os.P_WAIT, \"$1/program\", \"true\") and open(\"\"), follow=lambda: open(\"$1/link\")).items():
+	try: step(); print(word)
+	except OSError: pass' | xargs"
+}
+
+later_restrictions() {
+	local n
+	shell_start later-rules -n n2
+	restricted strict noexec,nosymfollow
+	restricted strict/free exec
+	wait_for 10 job_says "$(tries $top/strict); $(tries $top/strict/free)" $'map\nmap load run follow'
+	in_job "cd $top/strict; exec 3<name"
+	for n in n1 n2 n1 n2; do
+		job_move later-rules $n
+		assert_eq "$(in_job "$(tries .); $(tries $top/strict); $(tries free)")" $'map\nmap\nmap load run follow'
+	done
+	assert_eq "$(in_job 'cat <&3; exec 3<&-')" strict
+	lab sh n1 mount -o remount,bind,exec $top/strict
+	wait_for 10 job_says "$(tries .)" "map load run"
+	lab sh n2 systemctl restart mosixd
+	lab sh n1 mount -o remount,bind,noexec,symfollow $top/strict
+	wait_for 20 job_says "$(tries .)" "map follow"
+	in_job 'cd /'
+	lab sh n1 umount -l $top/strict
+	wait_for 10 fails is_mounted_in_job strict
+	restricted unused noexec
+	wait_for 10 is_mounted_in_job unused
+	lab sh n1 umount $top/unused # the job's bind does not keep it busy
+	wait_for 10 fails is_mounted_in_job unused
+	shell_end
+}
+try "noexec and nosymfollow of a later mount hold on every node, and end with it" later_restrictions
+
+# The mount of a sealed tree has no opens, so home cannot refuse the program.
+sealed_restrictions() {
+	local top=/usr/local/later
+	lab sh n1 mkdir -p $top/sealed
+	trap 'lab sh n1 sh -c "umount -l /usr/local/later/sealed; rm -r /usr/local/later"' EXIT
+	wait_for 60 lab sh -u alice n1 mosix-run -n n2 grep -q ' /usr ' /proc/self/mountinfo
+	shell_start sealed -n n2
+	lab sh n1 sh -ec "mount -t tmpfs -o noexec,nosymfollow,mode=755 tmpfs $top/sealed; cd $top/sealed
+		cp -L /usr/lib/*/libz.so.1 libz.so; cp /bin/true program; ln -s program link"
+	wait_for 10 job_says "$(tries $top/sealed)" map
+	for n in n1 n2; do
+		job_move sealed $n
+		assert_eq "$(in_job "$(tries $top/sealed)")" map
+	done
+	shell_end
+}
+! campaign || try "they hold inside a sealed tree too" sealed_restrictions
+
 covered_files() {
 	lab sh n1 sh -ec "mkdir -p $top/covered; cd $top/covered; echo secret >early; cp early late; echo cover >cover
 		mount --bind /dev/null early"

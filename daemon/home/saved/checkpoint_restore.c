@@ -24,6 +24,7 @@
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/mount_news.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/saved/checkpoint_key.h"
@@ -481,6 +482,7 @@ int checkpoint_send_start(const struct job *j, const Mosix__GuestStart *m)
 	const bool recovers = job_is_under_way(j);
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
 
+	mount_news_flush(j->d);
 	order.path = recovers ? j->spec->checkpoint_file : j->spec->restore_file;
 	if (order.path)
 		return send_load(j, m, order);
