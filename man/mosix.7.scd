@@ -102,7 +102,9 @@ Each job runs in its own container.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret, Landlock, mseal and pkey_alloc. The same
   applies to multipath TCP, core scheduling and CPUID faulting. Programs that have a fallback use it.
-  A job that never moves (*mosix-run -h* or *--resident*) can use all of them.
+  A job that never moves (*mosix-run -h* or *--resident*) can use all of them. It cannot be saved or
+  parked while a process has restricted itself with Landlock, mseal, protection keys, core scheduling
+  or CPUID faulting. A restore loses the keys in its keyrings.
 
 # LIMITS
 
@@ -202,6 +204,7 @@ also to the log.
 :  At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a
    new mount, the job does not get it before home mounts or unmounts something else. Away, the job
    misses later mounts and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
+   It obeys *noexec* and *nosymfollow* of a new mount or automount only after a moment there.
 |  Watches files with *inotify*(7)
 :  It gets events on every node. But away, it gets no event for opening or reading, and none at all
    unless home has the file on ext4, xfs, btrfs, f2fs or tmpfs; *mosix-run* warns of that. A new name
