@@ -155,9 +155,14 @@ bool job_awaits_recovery(const struct job *j)
 	return life_has(&j->life, LIFE_AWAITS_RECOVERY);
 }
 
+uint64_t job_freezes_with(const struct job *j)
+{
+	return j->spec->queue && j->spec->queue->leader ? j->spec->queue->leader : j->spec->parent;
+}
+
 bool job_is_frozen(const struct job *j, unsigned int reasons)
 {
-	const struct job *parent = jobs_find(j->d, j->spec->parent);
+	const struct job *parent = jobs_find(j->d, job_freezes_with(j));
 	unsigned int freezes = j->life.freezes;
 
 	if (parent && parent->life.freezes & LIFE_FROZEN_BY_USER)

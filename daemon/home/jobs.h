@@ -250,6 +250,8 @@ bool job_is_parked(const struct job *j);
 /* True after a reboot, until the job has been found. */
 bool job_is_sought(const struct job *j);
 bool job_awaits_recovery(const struct job *j);
+/* Returns the parent job of a child, the job of a part, or 0. */
+uint64_t job_freezes_with(const struct job *j);
 /* True if it stands still for one of @reasons (enum life_freeze). */
 bool job_is_frozen(const struct job *j, unsigned int reasons);
 #define JOB_HELD_BY_USER (LIFE_FROZEN_BY_USER | LIFE_FROZEN_WITH_FAMILY)

@@ -115,7 +115,7 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 		j->spec->recover = false;
 	if (signal == SIGKILL && abandon_on_dead_node(j))
 		return 0;
-	if (signal == SIGKILL && j->spec->parent && job_is_frozen(j, JOB_HELD_BY_USER)) {
+	if (signal == SIGKILL && job_freezes_with(j) && job_is_frozen(j, JOB_HELD_BY_USER)) {
 		job_kill(j, "it got SIGKILL while its family was frozen");
 		return 0;
 	}

@@ -74,7 +74,7 @@ int job_freeze(struct job *j, bool on, struct err *e)
 	}
 	log_info("Job %s is %s", id.s, on ? "frozen" : "continued");
 	for (const struct job *member = jobs_first(j->d); member; member = member->hh.next)
-		if (member == j || member->spec->parent == j->id)
+		if (member == j || job_freezes_with(member) == j->id)
 			job_send_settings(member);
 	return 0;
 }
