@@ -78,7 +78,7 @@ static void set_numbers(Mosix__NodeInfo *m, uint32_t node)
 	m->memory = pages > 0 && page > 0 ? (uint64_t)pages * (uint64_t)page : 0;
 }
 
-static int set_texts(Mosix__NodeInfo *m, const char *name, const char *kernel)
+static int set_texts(Mosix__NodeInfo *m, const char *name, const struct utsname *u)
 {
 	int r;
 
@@ -87,9 +87,10 @@ static int set_texts(Mosix__NodeInfo *m, const char *name, const char *kernel)
 		return r;
 	m->boot_id[strcspn(m->boot_id, "\n")] = '\0';
 	m->name = strdup(name);
-	m->kernel = strdup(kernel);
+	m->kernel = strdup(u->release);
+	m->hostname = strdup(u->nodename);
 	m->version = strdup(TEST_NUMBER("node/upgraded", 0) ? MOSIX_VERSION "+1" : MOSIX_VERSION);
-	return m->name && m->kernel && m->version ? 0 : -ENOMEM;
+	return m->name && m->kernel && m->hostname && m->version ? 0 : -ENOMEM;
 }
 
 static int set_cpu(Mosix__NodeInfo *m)
@@ -143,7 +144,7 @@ int node_info_read(Mosix__NodeInfo **ret, uint32_t node, const char *name, struc
 	}
 	mosix__node_info__init(m);
 	set_numbers(m, node);
-	r = set_texts(m, name, u.release);
+	r = set_texts(m, name, &u);
 	if (r == 0)
 		r = set_cpu(m);
 	if (r == 0)

@@ -21,7 +21,6 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/config/home_hosts.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -431,22 +430,22 @@ static int add_own_mounts(struct container *c, size_t first, size_t last, struct
 	return 0;
 }
 
-/* Writes the resolver's text into the job's /run, or binds it over the home node's file. */
-static int build_resolver(struct container *c, const struct container_trees *t, struct err *e)
+/* Writes @text into the job's /run, or binds it as @name over the home node's file at @point. */
+static int replace_file(struct container *c, const char *kind, const char *name, const char *point,
+			const char *text, struct err *e)
 {
-	const bool in_run = !strncmp(t->resolver_path, "/run/", strlen("/run/"));
+	const bool in_run = !strncmp(point, "/run/", strlen("/run/"));
 	_cleanup_free_ char *path = NULL;
 	int r;
 
-	if (!mount_point_is_valid(t->resolver_path + (in_run ? strlen("/run") : 0)))
-		return err_set(e, -EINVAL, "%s cannot be a job's resolv.conf", t->resolver_path);
-	if (asprintf(&path, "%s/%s%s", c->dir, in_run ? "ext" : "resolv.conf",
-		     in_run ? t->resolver_path : "") < 0)
+	if (!mount_point_is_valid(point + (in_run ? strlen("/run") : 0)))
+		return err_set(e, -EINVAL, "%s cannot be a job's %s", point, name);
+	if (asprintf(&path, "%s/%s%s", c->dir, in_run ? "ext" : name, in_run ? point : "") < 0)
 		return -ENOMEM;
-	r = write_file(path, t->resolver, strlen(t->resolver));
+	r = write_file(path, text, strlen(text));
 	if (r < 0)
-		return err_sys(e, r, "cannot write the job's %s", t->resolver_path);
-	return in_run ? 0 : build_bind(c, "resolver", path, t->resolver_path, false, e);
+		return err_sys(e, r, "cannot write the job's %s", point);
+	return in_run ? 0 : build_bind(c, kind, path, point, false, e);
 }
 
 /*
@@ -533,8 +532,6 @@ static int settle_on_node(struct container *c, const struct container_trees *t, 
 {
 	int r = t->has_node_devices ? node_devices_copy(CONTAINER_DIR "/ext/dev") : 0;
 
-	if (r == 0 && t->hosts)
-		r = write_file(CONTAINER_DIR "/hosts", t->hosts, strlen(t->hosts));
 	if (r == 0 && t->node_file)
 		r = mkdir_p(CONTAINER_DIR "/ext" CONF_RUN, 0755);
 	if (r == 0 && t->node_file)
@@ -542,7 +539,7 @@ static int settle_on_node(struct container *c, const struct container_trees *t, 
 			       strlen(t->node_file));
 	if (r < 0)
 		return err_sys(e, r, "cannot give the job its node's devices and names");
-	return t->hosts ? build_bind(c, "hosts", CONTAINER_DIR "/hosts", HOSTS_FILE, false, e) : 0;
+	return t->hosts ? replace_file(c, "hosts", "hosts", t->hosts_path, t->hosts, e) : 0;
 }
 
 static int add_scratch(struct container *c, const char *source, struct err *e)
@@ -635,7 +632,7 @@ int container_build(struct container *ret, const struct container_trees *t, stru
 	for (size_t i = 0; r >= 0 && i < t->rule_count; i++)
 		r = apply_rule(&c, t->rules[i], e);
 	if (r >= 0 && t->resolver)
-		r = build_resolver(&c, t, e);
+		r = replace_file(&c, "resolver", "resolv.conf", t->resolver_path, t->resolver, e);
 	if (r < 0) {
 		container_done(&c);
 		return r;

@@ -115,12 +115,12 @@ struct container_trees {
 	size_t rule_count;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
-	bool has_node_devices; /* see node_devices.h */
-	const char *hosts;     /* the text of its /etc/hosts; or NULL for home's file */
-	const char *node_file; /* the text of CONF_NODE_FILE, or NULL */
-	const char *scratch;   /* the node's folder for --scratch; or NULL */
-	bool bound_to_home;    /* the job gets this node's /dev, and shares as below */
-	bool shares_run;       /* it gets home's /run/lock and the /run/user directory of @uid */
+	const char *hosts_path, *hosts; /* the same for /etc/hosts */
+	bool has_node_devices;          /* see node_devices.h */
+	const char *node_file;          /* the text of CONF_NODE_FILE, or NULL */
+	const char *scratch;            /* the node's folder for --scratch; or NULL */
+	bool bound_to_home;             /* the job gets this node's /dev, and shares as below */
+	bool shares_run; /* it gets home's /run/lock and the /run/user directory of @uid */
 	uid_t uid;
 	bool shares_shm; /* it gets home's /dev/shm, and has its own at OWN_SHM_IN_FAMILY */
 };

@@ -7,6 +7,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/job_id.h"
 #include "job/container/job_spec.h"
 #include "job/container/ready_init.h"
@@ -16,6 +17,14 @@ static struct {
 	struct container container; /* zero if the preparation has failed */
 	struct ready_init *init;    /* or NULL */
 } ready;
+
+/* At home, the job needs the copy only for the names of its other nodes, or if /run hides them. */
+static bool needs_hosts(const struct job_copy *c)
+{
+	return c->spec->hosts_path &&
+	       (!job_copy_is_at_home(c) || path_is_of_node(c->spec->hosts_path) ||
+		(c->spec->queue && c->spec->queue->nodes > 1));
+}
 
 static int build(struct container *ret, const struct job_copy *c, const Mosix__GuestAssign *a,
 		 struct err *e)
@@ -30,7 +39,8 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.bound_to_home = job_spec_never_moves(spec) && job_copy_is_at_home(c),
 		.has_node_devices = spec->resident,
 		.node_file = spec->node_file,
-		.hosts = job_copy_is_at_home(c) ? NULL : spec->hosts,
+		.hosts = needs_hosts(c) ? spec->hosts : NULL,
+		.hosts_path = spec->hosts_path,
 		.scratch = a->scratch,
 		.rules = spec->mount_rules,
 		.rule_count = spec->n_mount_rules,

@@ -15,6 +15,7 @@
 #include "cli/run/command/find_program.h"
 #include "cli/run/user/voice.h"
 #include "common/cleanup.h"
+#include "common/config/home_hosts.h"
 #include "common/config/text_file.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -138,11 +139,25 @@ static void warn_of_numa_policy(void)
 				  "mosix-run and its options");
 }
 
+static void warn_of_large_hosts(const struct run_opts *o)
+{
+	const bool is_resident =
+		o->resident || (o->queue && (o->queue->gpus || o->queue->nodes > 1));
+	struct stat st;
+
+	if (is_resident && stat(HOSTS_FILE, &st) == 0 && st.st_size > HOME_HOSTS_MAX)
+		voice_say(&voice,
+			  "the job may see only the first %u KiB of " HOSTS_FILE
+			  "; put the names that it needs there",
+			  HOME_HOSTS_MAX >> 10);
+}
+
 void warn_of_command(const struct run_opts *o, char *const *argv)
 {
 	struct err e;
 
 	warn_of_numa_policy();
+	warn_of_large_hosts(o);
 	if (!o->restore)
 		warn_of_value_as_program(o);
 	if (o->checkpoint_file && pitfall_in_name(basename(o->checkpoint_file), &e))

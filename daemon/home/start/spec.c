@@ -6,7 +6,6 @@
  */
 #include "daemon/home/start/spec.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -24,6 +23,7 @@
 #include "common/config/home_hosts.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/files/system_trees.h"
 #include "common/net/message.h"
 #include "common/net/published_port.h"
@@ -340,17 +340,71 @@ static void relay_unreachable_files(struct mosixd *d, Mosix__JobSpec *s)
 	}
 }
 
-/* Skips an /etc/hosts that is a symbolic link, because the guest cannot mount a copy on one. */
-static void set_hosts(const struct mosixd *d, Mosix__JobSpec *s)
+/* Returns the whole lines in the first HOME_HOSTS_MAX bytes of @path, or NULL. */
+static char *read_hosts(const char *path)
 {
-	const struct in_addr address = d->config.own_node.addr;
-	_cleanup_free_ char *text = NULL;
+	_cleanup_fd_ int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	_cleanup_free_ char *text = calloc(1, HOME_HOSTS_MAX + 1);
 	struct stat st;
 
+	/* The copy is for the job's user to read. */
+	if (fd < 0 || !text || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) ||
+	    !(st.st_mode & S_IROTH) || fd_read_up_to(fd, text, HOME_HOSTS_MAX) < 0)
+		return NULL;
+	if (st.st_size > HOME_HOSTS_MAX && strrchr(text, '\n'))
+		strrchr(text, '\n')[1] = '\0';
+	return steal_ptr(text);
+}
+
+/* A part starts before the other nodes of its job are known, so it needs the names of all. */
+static size_t list_node_names(struct mosixd *d, struct home_host *ret)
+{
+	size_t count = 0;
+
+	for (const struct node *n = nodes_first(d); n; n = n->hh.next) {
+		const char *own = node_info(n) ? node_info(n)->hostname : NULL;
+
+		if (!node_is_known(n))
+			continue;
+		if (*n->name)
+			ret[count++] = (struct home_host){n->name, n->addr, true, false};
+		if (own && !map_name_problem(own) && strcasecmp(own, n->name) != 0 &&
+		    !nodes_find_text(d, own))
+			ret[count++] = (struct home_host){own, n->addr, true, false};
+	}
+	return count;
+}
+
+static int set_hosts(struct mosixd *d, Mosix__JobSpec *s)
+{
+	_cleanup_free_ char *path = s->resident ? realpath(HOSTS_FILE, NULL) : NULL;
+	_cleanup_free_ char *text = path ? read_hosts(path) : NULL;
+	_cleanup_free_ struct home_host *names = NULL;
+	const struct in_addr address = d->config.own_node.addr;
+	struct stat st;
+	size_t count = 1;
+
 	free(steal_ptr(s->hosts));
-	if (s->resident && address.s_addr && lstat(HOSTS_FILE, &st) == 0 && S_ISREG(st.st_mode) &&
-	    file_read_at(AT_FDCWD, HOSTS_FILE, HOME_HOSTS_MAX, &text, NULL) == 0)
-		s->hosts = home_hosts_rewrite(text, s->hostname, inet_ntoa(address));
+	free(steal_ptr(s->hosts_path));
+	if (!text || !address.s_addr || stat(path, &st) < 0)
+		return 0;
+	names = calloc(2 * (size_t)nodes_count(d) + 1, sizeof(*names));
+	if (!names)
+		return -ENOMEM;
+	if (s->queue && s->queue->nodes > 1)
+		count = list_node_names(d, names);
+	else
+		names[0] = (struct home_host){s->hostname, address, st.st_size > HOME_HOSTS_MAX,
+					      false};
+	s->hosts = home_hosts_rewrite(text, names, count);
+	if (!s->hosts)
+		return -ENOMEM;
+	/* Home's own file serves if nothing differs, unless the job's /run hides it. */
+	if (!strcmp(s->hosts, text) && !path_is_of_node(path) && st.st_size <= HOME_HOSTS_MAX)
+		free(steal_ptr(s->hosts));
+	else
+		s->hosts_path = steal_ptr(path);
+	return 0;
 }
 
 int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
@@ -363,12 +417,13 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 	s->has_shares_run = s->shares_run = !has_older_node(d);
 	if (r == 0)
 		r = set_mounts(d, s);
+	if (r == 0)
+		r = set_hosts(d, s);
 	if (r < 0)
 		return err_sys(e, r, "Cannot describe the job");
 	relay_unreachable_files(d, s);
 	s->has_change_log = s->change_log =
 		allows_change_log(&d->config.conf) && !s->n_nfs_mounts && !s->resident;
-	set_hosts(d, s);
 	return 0;
 }
 
