@@ -252,11 +252,27 @@ static void unset_if_equal(const char *name, const char *value)
 		(void)unsetenv(name);
 }
 
+/* MOSIX_DEFAULTS has a word NAME=VALUE for each variable of others that MOSIX has set. */
+static void forget_own_nodes(void)
+{
+	static const char *const names[] = {"MOSIX_RSH_KEY", "MOSIX_RSH_NODES", "MOSIX_NODE_FILE",
+					    "MOSIX_DEFAULTS"};
+	const char *defaults = getenv("MOSIX_DEFAULTS");
+	_cleanup_free_ char *copy = defaults ? strdup(defaults) : NULL;
+
+	for (char *rest = copy, *value; (value = strsep(&rest, " "));) {
+		const char *name = strsep(&value, "=");
+
+		unset_if_equal(name, value);
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		(void)unsetenv(names[i]);
+}
+
 static void forget_own_job(void)
 {
-	static const char *const names[] = {"MOSIX_JOB",     "MOSIX_CPUS",      "MOSIX_MEMORY_MIB",
-					    "MOSIX_ARRAY",   "MOSIX_INDEX",     "MOSIX_RESTARTS",
-					    "MOSIX_RSH_KEY", "MOSIX_RSH_NODES", "MOSIX_NODE_FILE"};
+	static const char *const names[] = {"MOSIX_JOB",   "MOSIX_CPUS",  "MOSIX_MEMORY_MIB",
+					    "MOSIX_ARRAY", "MOSIX_INDEX", "MOSIX_RESTARTS"};
 
 	unset_if_equal("OMP_NUM_THREADS", getenv("MOSIX_CPUS"));
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
@@ -268,10 +284,15 @@ void queue_prepare_environment(const Mosix__QueueOptions *m)
 	char count[16];
 
 	unset_if_equal("TMPDIR", CONF_SCRATCH_IN_JOB);
+	forget_own_nodes();
 	if (!m)
 		return;
 	forget_own_job();
 	snprintf(count, sizeof(count), "%u", m->cpus);
-	if (m->has_cpus)
+	if (m->nodes && !getenv("OMP_NUM_THREADS")) {
+		(void)setenv("OMP_NUM_THREADS", "1", true);
+		(void)setenv("MOSIX_DEFAULTS", "OMP_NUM_THREADS=1", true);
+	} else if (m->has_cpus) {
 		(void)setenv("OMP_NUM_THREADS", count, false);
+	}
 }

@@ -35,7 +35,7 @@ bool queue_gpus_parse(char *text, Mosix__QueueOptions *m);
 /*
  * Prepares our environment for a job with the options @m, or NULL. It removes what describes only
  * the job in which we run. It sets OMP_NUM_THREADS to an explicit --cpus, unless the user has set
- * it; BLAS and nproc obey that too.
+ * it; BLAS and nproc obey that too. With --nodes it sets 1, because MPI starts a rank on each CPU.
  */
 void queue_prepare_environment(const Mosix__QueueOptions *m);
 

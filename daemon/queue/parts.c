@@ -21,6 +21,7 @@
 #include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/queued_start.h"
 #include "daemon/home/start/start.h"
+#include "daemon/home/user_settings.h"
 #include "daemon/queue/variables.h"
 
 #define HOLD_SECONDS TEST_NUMBER("queue/hold-seconds", 600) /* doubles whenever it passes */
@@ -110,6 +111,14 @@ static uint64_t find_lost_part(const struct job *j)
 	return 0;
 }
 
+/* A frozen job takes no signal until it continues. */
+static void kill_leader(struct job *j)
+{
+	if (job_is_frozen(j, LIFE_FROZEN_BY_USER))
+		(void)job_freeze(j, false, NULL);
+	(void)job_signal(j, SIGKILL, NULL);
+}
+
 void parts_tick(struct mosixd *d)
 {
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
@@ -118,7 +127,7 @@ void parts_tick(struct mosixd *d)
 		if (j->spec->queue->leader && !is_claimed(j))
 			job_kill(j, "its job no longer needs this part");
 		else if (job_is_under_way(j) && find_lost_part(j))
-			(void)job_signal(j, SIGKILL, NULL);
+			kill_leader(j);
 	}
 }
 
@@ -263,7 +272,8 @@ int parts_add(struct mosixd *d, struct waiting_job *w, struct grant_ref grant, s
 	const struct job_turn turn = {grant.node, grant.serial, 1};
 	int r = w->parts ? 0 : begin_gathering(w);
 
-	if (r < 0 || !m || variables_set_part(m->spec, w->parts->key) < 0) {
+	if (r < 0 || !m ||
+	    variables_set_part(m->spec, nodes_find(d, grant.node), w->parts->key) < 0) {
 		asking_decline(d, &grant);
 		return err_sys(e, r < 0 ? r : -ENOMEM, "cannot describe a part of the job");
 	}
@@ -284,7 +294,7 @@ int parts_describe(struct mosixd *d, const struct waiting_job *w, uint32_t node,
 	const struct held_parts *p = w->parts;
 
 	if (!p)
-		return 0;
+		return variables_set_one_node(s, nodes[0]);
 	s->queue->parts = calloc(p->count, sizeof(*s->queue->parts));
 	if (!s->queue->parts)
 		return -ENOMEM;

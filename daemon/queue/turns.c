@@ -13,6 +13,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "daemon/balance/balancer.h"
 #include "daemon/base/admission.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -172,6 +173,15 @@ static void give_up_parts(struct mosixd *d, struct waiting_job *w, double second
 	rest(d, w, seconds);
 }
 
+/* A drain waits for resident jobs, but need not wait for a job that has yet to start. */
+static bool is_leaving(struct node *n)
+{
+	struct node_facts facts;
+
+	return !node_is_reachable(n) ||
+	       (balancer_node_facts(n, &facts) && facts.flags & NODE_DRAINING);
+}
+
 /* A job that never ends may be in the way of the last nodes, or one of them may be down. */
 static void review_parts(struct mosixd *d)
 {
@@ -181,7 +191,7 @@ static void review_parts(struct mosixd *d)
 
 		if (!w || !parts_count(w) || j->life.is_killed || w->life.state == LIFE_TRYING)
 			continue;
-		if (parts_are_overdue(w) || !node_is_reachable(nodes_find(d, j->copy.node)) ||
+		if (parts_are_overdue(w) || is_leaving(nodes_find(d, j->copy.node)) ||
 		    (w->in_line && !asking_explain(w->in_line).node))
 			give_up_parts(d, w, SHORTAGE_SECONDS);
 	}

@@ -15,14 +15,26 @@
 #include "common/job_id.h"
 #include "daemon/cluster/nodes.h"
 
+static bool begins_with(const ProtobufCBinaryData *variable, const char *text, size_t len)
+{
+	return variable->len >= len && !memcmp(variable->data, text, len);
+}
+
+static const ProtobufCBinaryData *find(const Mosix__JobSpec *s, const char *text, size_t len)
+{
+	for (size_t i = 0; i < s->n_envp; i++)
+		if (begins_with(&s->envp[i], text, len))
+			return &s->envp[i];
+	return NULL;
+}
+
 /* @prefix is "NAME=". */
 static void unset(Mosix__JobSpec *s, const char *prefix)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < s->n_envp; i++) {
-		if (s->envp[i].len >= strlen(prefix) &&
-		    !memcmp(s->envp[i].data, prefix, strlen(prefix)))
+		if (begins_with(&s->envp[i], prefix, strlen(prefix)))
 			free(s->envp[i].data);
 		else
 			s->envp[kept++] = s->envp[i];
@@ -69,21 +81,114 @@ int variables_set(Mosix__JobSpec *s)
 	return r;
 }
 
-int variables_set_part(Mosix__JobSpec *s, const char *key)
+int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 {
-	return variables_set(s) < 0 ? -ENOMEM : set(s, "MOSIX_RSH_KEY=", key);
+	if (variables_set(s) < 0 || set(s, "MOSIX_RSH_ADDRESS=", inet_ntoa(n->addr)) < 0 ||
+	    (s->scratch && set(s, "TMPDIR=", CONF_SCRATCH_IN_JOB) < 0))
+		return -ENOMEM;
+	return set(s, "MOSIX_RSH_KEY=", key);
 }
 
-/* Has a line for each CPU, which all MPIs understand. */
+/* ------------------------------------------------------------------ MPI */
+
+#define LAUNCHER BINDIR "/mosix-rsh"
+
+enum scope { FOR_ALL, FOR_ONE_NODE, FOR_PARTS };
+
+/*
+ * OMPI_MCA is for Open MPI 4, PRTE_MCA for 5, and HYDRA for MPICH. A row applies only if the job
+ * has none of its variables. One without a value is another way to make the same choice.
+ */
+static const struct {
+	enum scope scope;
+	const char *variables[5];
+} mpi_defaults[] = {
+	{FOR_ALL,
+	 {"OMPI_MCA_orte_default_hostfile=" CONF_NODE_FILE,
+	  "PRTE_MCA_prte_default_hostfile=" CONF_NODE_FILE}},
+	{FOR_ALL, {"HYDRA_HOST_FILE=" CONF_NODE_FILE}},
+	/* Jobs share their nodes, and each would pin its ranks to the first cores. */
+	{FOR_ALL,
+	 {"OMPI_MCA_hwloc_base_binding_policy=none", "PRTE_MCA_hwloc_default_binding_policy=none"}},
+	/* Our sbatch sets Slurm's variables. */
+	{FOR_ALL, {"OMPI_MCA_ras=^slurm", "PRTE_MCA_ras=^slurm"}},
+	{FOR_ALL, {"OMPI_MCA_plm=^slurm", "PRTE_MCA_plm=^slurm"}},
+	{FOR_ALL, {"HYDRA_RMK=user"}},
+	/* "mpirun -n N" may exceed --cpus. */
+	{FOR_ONE_NODE,
+	 {"OMPI_MCA_rmaps_base_oversubscribe=1",
+	  "PRTE_MCA_rmaps_default_mapping_policy=:oversubscribe",
+	  "OMPI_MCA_rmaps_base_mapping_policy="}},
+	{FOR_PARTS,
+	 {"OMPI_MCA_plm_rsh_agent=" LAUNCHER, "PRTE_MCA_plm_ssh_agent=" LAUNCHER,
+	  "OMPI_MCA_orte_rsh_agent=", "OMPI_MCA_plm_ssh_agent="}},
+	{FOR_PARTS,
+	 {"HYDRA_LAUNCHER=rsh", "HYDRA_LAUNCHER_EXEC=" LAUNCHER,
+	  "HYDRA_BOOTSTRAP=", "HYDRA_BOOTSTRAP_EXEC="}},
+};
+
+static bool has_any(const Mosix__JobSpec *s, const char *const *variables)
+{
+	for (; *variables; variables++)
+		if (find(s, *variables, strcspn(*variables, "=") + 1))
+			return true;
+	return false;
+}
+
+/* Lists them in MOSIX_DEFAULTS too, so that a job which this one submits can do without them. */
+static int set_mpi_defaults(Mosix__JobSpec *s, enum scope scope)
+{
+	static const char prefix[] = "MOSIX_DEFAULTS=";
+	const ProtobufCBinaryData *old = find(s, prefix, strlen(prefix));
+	_cleanup_free_ char *list = NULL;
+	size_t size;
+	FILE *f = open_memstream(&list, &size);
+	int r = 0;
+
+	if (!f)
+		return -ENOMEM;
+	if (old)
+		fwrite(old->data + strlen(prefix), 1, old->len - strlen(prefix), f);
+	for (size_t i = 0; i < ARRAY_SIZE(mpi_defaults); i++) {
+		const char *const *v = mpi_defaults[i].variables;
+
+		if ((mpi_defaults[i].scope != FOR_ALL && mpi_defaults[i].scope != scope) ||
+		    has_any(s, v))
+			continue;
+		for (; r == 0 && *v && (*v)[strlen(*v) - 1] != '='; v++) {
+			fprintf(f, "%s%s", ftell(f) ? " " : "", *v);
+			r = set(s, *v, "");
+		}
+	}
+	return fclose(f) == 0 && r == 0 ? set(s, prefix, list) : -ENOMEM;
+}
+
+static const char *host_of(const struct node *n)
+{
+	return *n->name ? n->name : inet_ntoa(n->addr);
+}
+
+/* Has a line for each CPU, which all MPIs understand. A job with one node may move. */
 static int set_node_file(Mosix__JobSpec *s, const struct node *const *nodes, size_t count)
 {
 	size_t size;
-	FILE *f = open_memstream(&s->node_file, &size);
+	FILE *f;
 
+	free(steal_ptr(s->node_file));
+	f = open_memstream(&s->node_file, &size);
 	for (size_t i = 0; f && i < count; i++)
 		for (uint32_t cpu = 0; cpu < s->queue->cpus; cpu++)
-			fprintf(f, "%s\n", node_title(nodes[i]->d, nodes[i]->number));
+			fprintf(f, "%s\n", count > 1 ? host_of(nodes[i]) : "localhost");
 	return f && fclose(f) == 0 ? set(s, "MOSIX_NODE_FILE=", CONF_NODE_FILE) : -ENOMEM;
+}
+
+int variables_set_one_node(Mosix__JobSpec *s, const struct node *n)
+{
+	/* An older node would not make the node file. A family has more than the job's CPUs. */
+	if (!n || !node_info(n) || !node_info(n)->residents || s->spread || s->restore_file ||
+	    (s->queue->cpus < 2 && !find(s, "SLURM_", strlen("SLURM_"))))
+		return 0;
+	return set_node_file(s, &n, 1) < 0 ? -ENOMEM : set_mpi_defaults(s, FOR_ONE_NODE);
 }
 
 int variables_set_nodes(Mosix__JobSpec *s, const struct node *const *nodes, size_t count,
@@ -94,10 +199,9 @@ int variables_set_nodes(Mosix__JobSpec *s, const struct node *const *nodes, size
 	FILE *f = open_memstream(&list, &size);
 
 	for (size_t i = 0; f && i < count; i++)
-		fprintf(f, "%s%s=%s", i ? "," : "", node_title(nodes[i]->d, nodes[i]->number),
-			inet_ntoa(nodes[i]->addr));
+		fprintf(f, "%s%s=%s", i ? "," : "", host_of(nodes[i]), inet_ntoa(nodes[i]->addr));
 	if (!f || fclose(f) != 0 || set(s, "MOSIX_RSH_NODES=", list) < 0 ||
-	    set_node_file(s, nodes, count) < 0)
+	    set_node_file(s, nodes, count) < 0 || set_mpi_defaults(s, FOR_PARTS) < 0)
 		return -ENOMEM;
 	return set(s, "MOSIX_RSH_KEY=", key);
 }

@@ -139,6 +139,7 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.has_home_ipc = s.home_ipc = spec->home_ipc;
 	s.has_home_shm = s.home_shm = spec->home_shm;
 	s.hostname = spec->hostname;
+	s.node_file = spec->node_file;
 	for (size_t i = 0; i < spec->n_rlimits; i++) {
 		if (spec->rlimits[i]->resource == RLIMIT_NPROC) {
 			s.rlimits = &spec->rlimits[i];

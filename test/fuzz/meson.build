@@ -35,6 +35,7 @@ fuzz_targets = {
   'refusal': [[], [dep_daemon]],
   'relay': [[], [dep_relay]],
   'resolver': [[], [dep_common]],
+  'rsh': [[], [dep_rsh]],
   'saved_sessions': [[], [dep_mfs_srv]],
   'session': [[], [dep_daemon]],
   'shared_file': [[], [dep_ckpt_worker]],

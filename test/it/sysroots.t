@@ -18,7 +18,7 @@ usual_args=${LAB_MESON_ARGS:-}
 built() { # VERSION
 	local newest
 	lab up 2 --reuse
-	newest=$(lab root sh -c 'find /install -type f -executable ! -name mosix-rsh -exec readelf -V {} + 2>/dev/null' |
+	newest=$(lab root sh -c 'find /install -type f -executable -exec readelf -V {} + 2>/dev/null' |
 		grep -o 'GLIBC_2\.[0-9]*' | sort -V | tail -n 1)
 	assert_between "${newest#GLIBC_2.}" 34 "${1#2.}" "the newest version of glibc that a program needs"
 	assert_match "$(lab root sh -c 'ninja -C /build -t deps | grep -o "[^ ]*/features\.h$" | sort -u')" \

@@ -255,6 +255,7 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 {
 	Mosix__JobSpec *s = j->spec, *saved = head->spec;
 
+	SWAP(s->node_file, saved->node_file);
 	SWAP(s->home_mounts, saved->home_mounts);
 	SWAP(s->n_home_mounts, saved->n_home_mounts);
 	SWAP(s->same_trees, saved->same_trees);

@@ -1,0 +1,304 @@
+#!/bin/bash
+# Checks mosix-run --nodes without MPI. SEED=N repeats the last step.
+# everyday: a job with --nodes gets all its nodes or none, and leaves no part behind; two homes never deadlock
+# campaign: faults while it gathers and runs; no CPU is granted twice under kill -9 and partitions
+# time limit: 900 s
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+lab_need 4
+. "$test_dir/queue.sh"
+
+step() { try "$1" afresh_and "$2"; }
+await_go='until [ -e go ]; do sleep 0.05; done'
+on_each='for node in $(uniq $MOSIX_NODE_FILE); do mosix-rsh -n $node "$0" & done; wait'
+wide() { submit --nodes 3 --on n2,n3,n4 --cpus "$cpus" "$@"; }
+parts() { # prints JOB NODE STATE for each part
+	here mosixctl ps --tree -o job,node,state,command | awk '/mosix-rshd/ { sub(/^[^0-9]*/, ""); print $1, "n" substr($2, length($2)), $3 }'
+}
+has_parts() { [ "$(parts | grep -c " ${2:-running}\$")" = "$1" ]; }
+no_part_left() { [ -z "$(parts)" ] && [ -z "$(each_node_up pgrep -x mosix-rshd)" ]; }
+has_lines() { [ "$(here sh -c "cat $1 | wc -l")" -ge "$2" ]; }
+is_lost() { assert_match "$(here timeout 150 mosixctl wait --json "$1")" '"lost": true'; }
+
+# gathering [OPTION...]: sets $job, which holds n2 and n3, and $blocker, which keeps it from n4
+gathering() {
+	blocker=$(occupy n4)
+	job=$(wide "$@")
+	wait_for 20 has_parts 2
+}
+# running [OPTION...]: sets $job, which has a command on each node until the file "go" exists
+running() {
+	job=$(wide "$@" sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended")
+	wait_for 20 has_lines began 3
+}
+completes() {
+	here touch go
+	ends_with 0 "$job"
+	assert_eq "$(here sort ended | xargs)" "n2 n3 n4"
+	wait_for 10 no_part_left
+}
+
+attached() {
+	local told='echo $(hostname) $MOSIX_CPUS $OMP_NUM_THREADS'
+	assert_eq "$(here mosix-run -q --nodes 4 --cpus "$cpus" sh -c "$on_each" "$told" | sort)" \
+		"$(printf "%s $cpus 1\n" n1 n2 n3 n4)"
+	assert_status 3 here mosix-run -q --nodes 2 --cpus "$cpus" sh -c '[ $(wc -l <$MOSIX_NODE_FILE) = $0 ] && exit 3' $((2 * cpus))
+	wait_for 10 no_part_left
+}
+step "an attached job runs commands on all its nodes, and its parts end with it" attached
+
+all_or_none() {
+	local small
+	gathering sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended"
+	state_is "$job" waiting
+	here test ! -e began
+	here mosixctl kill "$blocker"
+	wait_for 20 has_lines began 3
+	small=$(submit --on n2,n3,n4 true)
+	wait_for 10 explains "$small" CPU
+	completes
+	ends_with 0 "$small"
+}
+step "a detached job starts only when it has all nodes, and then holds them" all_or_none
+
+two_homes() {
+	local rounds=5 script='for i in $(seq $0); do mosix-run -q -d -o /dev/null --nodes 4 --cpus $1 true; done'
+	! campaign || rounds=60
+	here sh -c "$script >jobs" $rounds "$cpus" &
+	user=bob home=n2 here sh -c "$script >jobs" $rounds "$cpus"
+	wait $!
+	here sh -c 'timeout 280 mosixctl wait -q $(cat jobs)'
+	user=bob home=n2 here sh -c 'timeout 280 mosixctl wait -q $(cat jobs)'
+	wait_for 10 no_part_left
+}
+step "two homes that each want all nodes, many times, never deadlock" two_homes
+
+frozen() {
+	running
+	here mosixctl freeze "$job"
+	wait_for 10 has_parts 2 frozen
+	here touch go
+	ends_with 0 "$(submit --on n1 sleep 0.3)"
+	here test ! -e ended
+	here mosixctl continue "$job"
+	completes
+}
+step "freeze and continue reach the parts" frozen
+
+part_killed() {
+	running --retry 1
+	here mosixctl kill -KILL "$(parts | awk '{ print $1; exit }')"
+	wait_for 30 has_lines began 6
+	here mosixctl freeze "$job"
+	here mosixctl kill -KILL "$(parts | awk '{ print $1; exit }')"
+	is_lost "$job"
+	wait_for 10 no_part_left
+}
+step "a killed part ends the job as lost, even a frozen one; --retry runs it again" part_killed
+
+inner_job() {
+	local names='env | grep -E "^(OMPI_|PRTE_|HYDRA_|OMP_|MOSIX_(RSH|NODE|DEF))" | sort'
+	here env HYDRA_BOOTSTRAP=ssh mosix-run -q --nodes 2 sh -c "$names"' >outer; export HYDRA_RMK=own
+		mosixctl wait -q $(mosix-run -q -d -o queued sh -c "$0") $(mosix-run -d -o plain sh -c "$0")' "$names"
+	here grep -x OMPI_MCA_plm_rsh_agent=/usr/bin/mosix-rsh outer
+	fails here grep ^HYDRA_LAUNCHER outer
+	assert_eq "$(here cat queued plain | xargs)" "HYDRA_BOOTSTRAP=ssh HYDRA_RMK=own HYDRA_BOOTSTRAP=ssh HYDRA_RMK=own"
+}
+step "MPI's variables yield to the user's, and stay out of jobs that the job submits" inner_job
+
+campaign || exit 0
+needs_fail_points
+on_exit "for n in n2 n3 n4; do lab start \$n; lab net \$n heal; done >/dev/null 2>&1; lab net n1 heal"
+
+makes_room() {
+	local small
+	small=$(submit -n n2 sleep 1000)
+	wait_for 20 state_is "$small" running
+	ends_with 0 "$(wide true)"
+	wait_for 10 state_is "$small" running
+	assert_match "$(node_of "$small")" '1$'
+}
+step "a running job moves to make room" makes_room
+
+one_node() {
+	requires "needs two CPUs" test "$cpus" -ge 2
+	job=$(submit -n n2 --cpus 2 -o out sh -c "echo >began; $await_go"'; cat $HYDRA_HOST_FILE')
+	wait_for 20 has_lines began 1
+	wait_for 10 here mosixctl migrate -q "$job" n3
+	here mosixctl checkpoint "$job" saved
+	here touch go
+	ends_with 0 "$job"
+	assert_eq "$(here xargs -a out)" "localhost localhost"
+	assert_eq "$(here mosix-run -q --cpus 2 sh -c 'wc -l <$MOSIX_NODE_FILE')" 2
+	here mosix-run --restore saved
+}
+step "a job with one node has its node file after a move and a restore" one_node
+
+stopped_while_gathering() {
+	gathering true
+	here mosixctl freeze "$job"
+	wait_for 10 no_part_left
+	here mosixctl continue "$job"
+	wait_for 20 has_parts 2
+	here mosixctl kill "$job"
+	ends_with 143 "$job"
+	wait_for 10 no_part_left
+	here mosix-run -q --nodes 3 --on n2,n3,n4 true &
+	wait_for 20 has_parts 2
+	kill_listed n1 pgrep -x mosix-run
+	wait_for 10 no_part_left
+}
+step "freeze, kill and the death of its mosix-run free the nodes that a job has gathered" stopped_while_gathering
+
+stopped_while_running() {
+	running
+	here mosixctl kill "$job"
+	ends_with 143 "$job"
+	wait_for 10 no_part_left
+	here rm began
+	running
+	here mosixctl freeze "$job"
+	here mosixctl kill -KILL "$job"
+	ends_with 137 "$job"
+	wait_for 10 no_part_left
+	ends_with 124 "$(wide --time-limit 2s sh -c "$on_each" 'sleep 1000')"
+	wait_for 10 no_part_left
+}
+step "kill and the time limit leave no part behind" stopped_while_running
+
+drained() {
+	on_exit "lab sh n2 mosixctl undrain >/dev/null"
+	gathering true
+	lab sh n2 timeout 60 mosixctl drain
+	wait_for 10 no_part_left
+	lab sh n2 mosixctl undrain
+	wait_for 30 has_parts 2
+	lab sh n4 mosixctl block
+	wait_for 20 no_part_left
+	lab sh n4 mosixctl unblock
+	here mosixctl kill "$blocker"
+	ends_with 0 "$job"
+}
+step "a job that gathers gives its nodes back if one is drained, or the last one is blocked" drained
+
+crashes() {
+	local node
+	gathering sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended"
+	for node in n1 n2 n4; do
+		crash $node
+		wait_for 30 has_parts 2
+	done
+	here mosixctl kill "$blocker"
+	wait_for 30 has_lines began 3
+	for node in n1 n2 n3 n4; do crash $node; done
+	wait_for 20 no_link_down
+	completes
+	assert_eq "$(here grep -c '' began)" 3
+}
+step "kill -9 of any mosixd harms no job, whether it gathers or runs" crashes
+
+array() {
+	local array
+	array=$(here mosix-run --array 1-6 --nodes 2 --cpus "$cpus" -o 'out.%a' sh -c "$on_each" 'echo $MOSIX_INDEX $(hostname)')
+	ends_with 0 "$array"
+	assert_eq "$(here sh -c 'sort -u out.? | cut -c1 | xargs')" "1 1 2 2 3 3 4 4 5 5 6 6"
+	array=$(here mosix-run --array 1-6 --nodes 3 --cpus "$cpus" -o /dev/null sh -c 'echo >>began; sleep 1000')
+	wait_for 20 has_lines began 1
+	here mosixctl kill "$array"
+	ends_with 143 "$array"
+	wait_for 10 no_part_left
+}
+step "each task of an array gets its own nodes" array
+
+boots() {
+	lab start "$1"
+	wait_for 60 lab sh "$1" mosixctl status
+}
+dead_while_gathering() {
+	gathering true
+	lab kill n2
+	wait_for 60 fails lab sh n3 pgrep -x mosix-rshd
+	boots n2
+	here mosixctl kill "$blocker"
+	ends_with 0 "$job"
+	wait_for 20 no_part_left
+}
+step "a node dies while the job gathers: it waits on" dead_while_gathering
+
+dead_while_running() {
+	local node
+	running
+	node=$(parts | awk '{ print $2; exit }')
+	lab kill "$node"
+	is_lost "$job"
+	boots "$node"
+	wait_for 20 no_part_left
+}
+step "a part's node dies: the whole job is lost" dead_while_running
+
+# Each process of a job holds a connection to the witness of its node, who so sees even the end of a killed one.
+witness='
+import select, socket, sys
+listener, held = socket.create_server(("127.0.0.1", 7433)), {}
+while True:
+    caller = listener.accept()[0]
+    job = caller.makefile().readline().split()
+    if job == ["over"]:
+        break
+    for ended in select.select(list(held), [], [], 0)[0]:
+        print("end", *held.pop(ended), flush=True)
+        ended.close()
+    if job:
+        held[caller] = job
+        print("start", *job, flush=True)
+'
+submit_some() { # COUNT
+	local i options
+	for ((i = 0; i < $1; i++)); do
+		options="--cpus $((1 + RANDOM % cpus)) --retry 9 -o /dev/null"
+		case $((RANDOM % 4)) in
+		0) echo "$options --resident bash hold $((RANDOM % 2)).$((RANDOM % 10))" ;;
+		1) echo "$options --no-tether --lock bash hold $((RANDOM % 2)).$((RANDOM % 10))" ;;
+		*) echo "$options --nodes $((2 + RANDOM % 3)) sh -c '$on_each' 'bash hold $((RANDOM % 2)).$((RANDOM % 10))'" ;;
+		esac
+	done >"$test_tmp/lines"
+	here tee hold >/dev/null <<<'exec 3<>/dev/tcp/127.0.0.1/7433; echo $MOSIX_JOB $MOSIX_CPUS >&3; sleep $1'
+	here sh -c 'xargs -L 1 mosix-run -q -d >jobs' <"$test_tmp/lines"
+}
+starts() { cat "$test_tmp"/seen.* | grep -c ^start || true; }
+has_more_starts() { [ "$(starts)" -ge "$1" ] || [ "$(here mosixctl ps -o job | wc -l)" = 1 ]; }
+lacks_links() { ! no_link_down; }
+
+never_twice() {
+	local seed=${SEED:-$RANDOM} node round
+	echo "# SEED=$seed"
+	RANDOM=$seed
+	for node in n1 n2 n3 n4; do
+		lab sh $node python3 -c "$witness" >"$test_tmp/seen.$node" &
+		on_exit "lab sh $node bash -c 'echo over >/dev/tcp/127.0.0.1/7433' 2>/dev/null"
+		wait_for 10 lab sh $node bash -c ': >/dev/tcp/127.0.0.1/7433'
+	done
+	submit_some 60
+	user=bob home=n2 submit_some 60
+	for round in {1..12}; do
+		node=n$((1 + RANDOM % 4))
+		if ((round % 4)); then
+			crash "$node"
+		else
+			lab split "$node" n$((1 + RANDOM % 4))
+			wait_for 30 lacks_links
+			for node in n1 n2 n3 n4; do lab net $node heal; done
+		fi
+		wait_for 60 has_more_starts $(($(starts) + 4))
+	done
+	here sh -c 'timeout 600 mosixctl wait $(cat jobs)'
+	user=bob home=n2 here sh -c 'timeout 600 mosixctl wait $(cat jobs)'
+	wait_for 30 no_part_left
+	assert_eq "$(cat "$test_tmp"/seen.* | cut -d' ' -f2 | sort -u | wc -l)" 120 "jobs that the witnesses saw"
+	for node in n1 n2 n3 n4; do
+		assert_eq "$(awk '{ held += $1 == "start" ? $3 : -$3; if (held > most) most = held } END { print most }' \
+			"$test_tmp/seen.$node")" "$cpus" "the most CPUs that jobs held on $node"
+	done
+	echo "# $(starts) starts"
+}
+step "no node grants more CPUs than it has, while daemons are killed and links are cut" never_twice
