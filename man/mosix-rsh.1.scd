@@ -6,24 +6,87 @@ mosix-rsh - run a shell command on another node, as a launcher for MPI
 
 # SYNOPSIS
 
-*mosix-rsh* _NODE_ _COMMAND_...
+*mosix-rsh* [*-n*] _NODE_ _COMMAND_...
 
 # DESCRIPTION
 
 *mosix-rsh* joins the words of _COMMAND_, as *rsh* and *ssh* do, and runs them with _/bin/sh_ on
-_NODE_. The command is a resident job (see *--resident* in *mosix-run*(1)): it has this node's
-files, environment and directory, but the host name and network of _NODE_. So MPI need be
-installed only here. The job ends when all its processes have ended.
+_NODE_. The command has the caller's files, environment, directory and umask, but the host name and
+network of _NODE_. So MPI need be installed only on the job's home.
 
-The command does not wait in the queue, and reserves no CPUs.
+With *-n*, the command reads no input. *mosix-rsh* accepts and ignores these options of *ssh*:
+*-46aACkKqTvxXY*, and *-c*, *-F*, *-i*, *-o* and *-p* with their values.
+
+## In a job with --nodes
+
+A job of *mosix-run --nodes* runs on its first node, and has a _part_ on each of the others. The
+command runs in the part on _NODE_: it has that part's CPUs, GPUs and scratch folder, and the part's
+values of *CUDA_VISIBLE_DEVICES*, *CUDA_DEVICE_ORDER*, *ROCR_VISIBLE_DEVICES*, *MOSIX_GPUS* and
+*TMPDIR*. On the caller's own node, the command runs directly.
+
+_NODE_ is the name, host name or address of one of the job's nodes. The job's _/etc/hosts_ leads
+these names to the addresses that MOSIX uses. A command in a part can reach the other parts, but not
+the first node.
+
+*mosix-rsh* passes the three standard streams, and sends SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1
+and SIGUSR2 on to the command's process group. It ends when the shell and its output have ended.
+Daemons that the command has left run on until the job ends. If *mosix-rsh* is killed earlier, so
+are all processes of the command.
+
+Firewalls must pass the TCP ports 21000 to 21999 between the nodes, besides those that MPI uses.
+*mosix-rsh* waits two minutes for a part to answer. It uses TLS with a key that only the job has,
+and a restart of *mosixd* does not disturb it.
+
+## Outside of a job
+
+The command is a resident job (see *--resident* in *mosix-run*(1)), which ends when all its
+processes have ended. It does not wait in the queue, and reserves no CPUs.
+
+# MPI
+
+In a job with *--nodes*, a plain *mpirun* of Open MPI 4, Open MPI 5 or MPICH starts one rank for
+each of the job's CPUs. In a queued job with one node, it does so if *--cpus* is above 1, or if the
+job is submitted with a variable of Slurm. MPI never launches through *srun*. Open MPI pins no ranks
+to cores, because jobs share their nodes; give it *--bind-to core* if your job has whole nodes.
+
+With *--nodes*, even *--nodes 1*, *OMP_NUM_THREADS* is 1 unless you have set it. Without that
+option it follows *--cpus*, so each rank of a program with OpenMP or BLAS would start that many
+threads.
+
+# ENVIRONMENT
+
+*MOSIX_NODE_FILE*
+	A file that names the job's nodes, the first node first, with one line for each CPU.
+
+*MOSIX_RSH_NODES*, *MOSIX_RSH_KEY*
+	The addresses of the nodes, and the job's key. Keep the key secret: whoever has it can run
+	commands as you while the job runs.
+
+*MOSIX_DEFAULTS*
+	The variables that MOSIX has set for MPI, such as *OMPI_MCA_plm_rsh_agent* and
+	*HYDRA_HOST_FILE*. MOSIX leaves those that you have set, and options of *mpirun* override them.
+	A job that the job submits does not inherit them.
 
 # EXIT STATUS
 
-As that of *mosix-run*(1).
+That of the command, or 125 if *mosix-rsh* fails.
 
 # EXAMPLES
 
-Open MPI, and then MPICH:
+24 ranks on three nodes, and then 6 ranks with four threads each:
+
+```
+mosix-run -q --nodes 3 --cpus 8 mpirun ./a.out
+OMP_NUM_THREADS=4 mosix-run -q --nodes 3 --cpus 8 mpirun -N 2 ./a.out    # MPICH: -ppn 2 -n 6
+```
+
+A command on each node of the job:
+
+```
+for node in $(uniq "$MOSIX_NODE_FILE"); do mosix-rsh -n "$node" 'cp input "$TMPDIR"'; done
+```
+
+Open MPI, and then MPICH, without the queue:
 
 ```
 mpirun --mca plm_rsh_agent mosix-rsh --mca plm_ssh_no_tree_spawn 1 -H n1:2,n2:2,n3:2 -n 6 ./a.out

@@ -174,6 +174,12 @@ void parts_on_job_ending(struct job *j)
 {
 	const uint64_t lost = j->end.status && !j->end.lost ? find_lost_part(j) : 0;
 
+	/* This is the usual end of a part, and no loss. */
+	if (j->spec->queue && j->spec->queue->leader && j->life.is_killed && !is_claimed(j)) {
+		j->end.status = 0;
+		j->end.lost = false;
+		*j->end.reason = '\0';
+	}
 	if (!lost || j->life.is_killed || j->spec->queue->was_told_to_end || job_may_start_again(j))
 		return;
 	j->end.lost = true;

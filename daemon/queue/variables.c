@@ -93,7 +93,7 @@ int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 
 #define LAUNCHER BINDIR "/mosix-rsh"
 
-enum scope { FOR_ALL, FOR_ONE_NODE, FOR_PARTS };
+enum scope { FOR_ALL, FOR_ONE_CPU, FOR_ONE_NODE, FOR_PARTS };
 
 /*
  * OMPI_MCA is for Open MPI 4, PRTE_MCA for 5, and HYDRA for MPICH. A row applies only if the job
@@ -106,6 +106,8 @@ static const struct {
 	{FOR_ALL,
 	 {"OMPI_MCA_orte_default_hostfile=" CONF_NODE_FILE,
 	  "PRTE_MCA_prte_default_hostfile=" CONF_NODE_FILE}},
+	/* Open MPI would fill all cores of a node that has only one line in that file. */
+	{FOR_ONE_CPU, {"OMPI_MCA_orte_set_default_slots=1", "PRTE_MCA_prte_set_default_slots=1"}},
 	{FOR_ALL, {"HYDRA_HOST_FILE=" CONF_NODE_FILE}},
 	/* Jobs share their nodes, and each would pin its ranks to the first cores. */
 	{FOR_ALL,
@@ -127,6 +129,13 @@ static const struct {
 	  "HYDRA_BOOTSTRAP=", "HYDRA_BOOTSTRAP_EXEC="}},
 };
 
+static bool is_in_scope(const Mosix__JobSpec *s, enum scope scope)
+{
+	if (scope == FOR_ONE_CPU)
+		return s->queue->cpus == 1;
+	return scope == FOR_ALL || scope == (s->queue->nodes > 1 ? FOR_PARTS : FOR_ONE_NODE);
+}
+
 static bool has_any(const Mosix__JobSpec *s, const char *const *variables)
 {
 	for (; *variables; variables++)
@@ -136,7 +145,7 @@ static bool has_any(const Mosix__JobSpec *s, const char *const *variables)
 }
 
 /* Lists them in MOSIX_DEFAULTS too, so that a job which this one submits can do without them. */
-static int set_mpi_defaults(Mosix__JobSpec *s, enum scope scope)
+static int set_mpi_defaults(Mosix__JobSpec *s)
 {
 	static const char prefix[] = "MOSIX_DEFAULTS=";
 	const ProtobufCBinaryData *old = find(s, prefix, strlen(prefix));
@@ -152,8 +161,7 @@ static int set_mpi_defaults(Mosix__JobSpec *s, enum scope scope)
 	for (size_t i = 0; i < ARRAY_SIZE(mpi_defaults); i++) {
 		const char *const *v = mpi_defaults[i].variables;
 
-		if ((mpi_defaults[i].scope != FOR_ALL && mpi_defaults[i].scope != scope) ||
-		    has_any(s, v))
+		if (!is_in_scope(s, mpi_defaults[i].scope) || has_any(s, v))
 			continue;
 		for (; r == 0 && *v && (*v)[strlen(*v) - 1] != '='; v++) {
 			fprintf(f, "%s%s", ftell(f) ? " " : "", *v);
@@ -188,7 +196,7 @@ int variables_set_one_node(Mosix__JobSpec *s, const struct node *n)
 	if (!n || !node_info(n) || !node_info(n)->residents || s->spread || s->restore_file ||
 	    (s->queue->cpus < 2 && !find(s, "SLURM_", strlen("SLURM_"))))
 		return 0;
-	return set_node_file(s, &n, 1) < 0 ? -ENOMEM : set_mpi_defaults(s, FOR_ONE_NODE);
+	return set_node_file(s, &n, 1) < 0 ? -ENOMEM : set_mpi_defaults(s);
 }
 
 int variables_set_nodes(Mosix__JobSpec *s, const struct node *const *nodes, size_t count,
@@ -201,7 +209,7 @@ int variables_set_nodes(Mosix__JobSpec *s, const struct node *const *nodes, size
 	for (size_t i = 0; f && i < count; i++)
 		fprintf(f, "%s%s=%s", i ? "," : "", host_of(nodes[i]), inet_ntoa(nodes[i]->addr));
 	if (!f || fclose(f) != 0 || set(s, "MOSIX_RSH_NODES=", list) < 0 ||
-	    set_node_file(s, nodes, count) < 0 || set_mpi_defaults(s, FOR_PARTS) < 0)
+	    set_node_file(s, nodes, count) < 0 || set_mpi_defaults(s) < 0)
 		return -ENOMEM;
 	return set(s, "MOSIX_RSH_KEY=", key);
 }
