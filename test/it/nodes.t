@@ -13,7 +13,7 @@ await_go='until [ -e go ]; do sleep 0.05; done'
 on_each='for node in $(uniq $MOSIX_NODE_FILE); do mosix-rsh -n $node "$0" & done; wait'
 wide() { submit --nodes 3 --on n2,n3,n4 --cpus "$cpus" "$@"; }
 parts() { # prints JOB NODE STATE for each part
-	here mosixctl ps --tree -o job,node,state,command | awk '/mosix-rshd/ { sub(/^[^0-9]*/, ""); print $1, "n" substr($2, length($2)), $3 }'
+	here mosixctl ps --tree -o job,node,state,command | awk '/mosix-rshd/ { sub(/,/, ""); print $1, $2, $3 }'
 }
 has_parts() { [ "$(parts | grep -c " ${2:-running}\$")" = "$1" ]; }
 no_part_left() { [ -z "$(parts)" ] && [ -z "$(each_node_up pgrep -x mosix-rshd)" ]; }
@@ -39,11 +39,13 @@ completes() {
 }
 
 attached() {
-	local told='echo $(hostname) $MOSIX_CPUS $OMP_NUM_THREADS'
+	local told='echo $(hostname) $MOSIX_CPUS $OMP_NUM_THREADS' losses
+	losses=$(log_count n1 'is lost')
 	assert_eq "$(here mosix-run -q --nodes 4 --cpus "$cpus" sh -c "$on_each" "$told" | sort)" \
 		"$(printf "%s $cpus 1\n" n1 n2 n3 n4)"
 	assert_status 3 here mosix-run -q --nodes 2 --cpus "$cpus" sh -c '[ $(wc -l <$MOSIX_NODE_FILE) = $0 ] && exit 3' $((2 * cpus))
 	wait_for 10 no_part_left
+	assert_eq "$(log_count n1 'is lost')" "$losses"
 }
 step "an attached job runs commands on all its nodes, and its parts end with it" attached
 
@@ -116,7 +118,7 @@ makes_room() {
 	wait_for 20 state_is "$small" running
 	ends_with 0 "$(wide true)"
 	wait_for 10 state_is "$small" running
-	assert_match "$(node_of "$small")" '1$'
+	assert_match "$(node_of "$small")" '^n1|home'
 }
 step "a running job moves to make room" makes_room
 
