@@ -102,8 +102,15 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 *-m*, *--memory* _SIZE_, *--time-limit* _TIME_, *--on-end* _COMMAND_
 	As in *mosix-run*(1), for each job.
 
-*--cpus* _N_, *--priority* _N_, *--after* _JOBS_
+*--cpus* _N_, *--gpus* _N_, *--priority* _N_, *--after* _JOBS_, *--after-any* _JOBS_
 	Likewise, also for *OMP_NUM_THREADS*. These need *--queue* or *--detach*.
+
+Further options of *mosix-run*(1)
+	These apply to each job, and must be written in full: *--spread*, *--wide*, *--send*, *--home*,
+	*--lock*, *--resident*, *--scratch*, *--cpu-bound*, *--io-bound*, *--class*, *--no-tether*,
+	*--own-ipc*, *--home-shm*, *--own-shm*, *--wait-all*, *--renumber-files*, *--net*, *--no-net*,
+	*--home-port*, *--checkpoint-every*, *--keep-files*, *--recover*, *--roll-back* and
+	*--overwrite*. The others concern a single job, or have another meaning here.
 
 *-?*, *--help*, *--usage*
 	Print a short help text.

@@ -29,11 +29,12 @@ can kill your jobs. So paste it into the browser: other users can read a browser
 	Tables with the fields of *mosixctl ps*; *Columns* chooses them, and a click on a heading
 	sorts. A job must match each word of the filter. A word like *node:n2* or *state:frozen*
 	matches that whole field. *Queue* lists the oldest 2,000 waiting jobs of each home, and the
-	parked ones.
+	parked ones, and says what each waits for. An array is one line, which unfolds to its running
+	tasks. Tick several jobs to freeze, continue or kill them, or to change their priority.
 
 *A job*
-	Its move history, and the answer of *mosixctl explain*. Buttons move, lock, freeze, save and
-	kill the job, or change its priority. Use *Move* with a keyboard or a touch screen.
+	Its move history, the answer of *mosixctl explain*, and the last 64 KiB of a detached job's
+	output. Buttons move, lock, freeze, save and kill the job, or change its priority. Use *Move* with a keyboard or a touch screen.
 
 *Health*
 	The state and versions of the nodes. Root also gets the findings of *mosixctl check*.

@@ -137,6 +137,15 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 *cpus* = _PERCENT_
 	CPU time in percent of one CPU. Default: 0 (no limit).
 
+# [QUEUE]
+
+*binding* = *yes* | *no*
+	With *yes*, a job of the queue gets at most the CPU time of its *--cpus* on this node, which
+	are 1 unless it says otherwise. If it has declared *--memory*, it gets no more than that and no
+	swap; beyond it, the kernel ends a process, and the job's user is told. A reload applies the
+	setting to running jobs. It needs the *cpu* and *memory* controllers of control groups v2;
+	without them the node logs an error, and runs its jobs unbound. Default: *no*.
+
 # [BALANCE]
 
 *enabled* = *yes* | *no*

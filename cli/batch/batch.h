@@ -24,6 +24,7 @@
 #include <sys/types.h>
 
 #include "cli/base/queue_options.h"
+#include "cli/run/command/options.h"
 #include "cli/run/deputy/job_start.h"
 #include "common/err.h"
 
@@ -40,6 +41,7 @@ struct batch_opts {
 	unsigned int jobs;  /* 0: as many as the cluster can take */
 	unsigned int retry; /* most restarts of a line that is lost with its node */
 	struct queue_options job;
+	struct run_opts run; /* see run_options.h */
 	bool detach;
 	bool independent; /* run the lines even if they look like a script */
 	bool keep_order;

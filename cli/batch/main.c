@@ -17,10 +17,14 @@
 #include "cli/base/node_list.h"
 #include "cli/batch/batch.h"
 #include "cli/batch/review.h"
+#include "cli/batch/run_options.h"
 #include "cli/batch/submit.h"
+#include "cli/run/command/checkpoint_files.h"
 #include "cli/run/command/options.h"
+#include "cli/run/wide/wide.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/number.h"
@@ -213,17 +217,27 @@ static void show_plan(const struct batch *b)
 			printf("%zu\t%s\n", b->lines[i].number, b->lines[i].text);
 }
 
+/* Call it when our own temporary directory exists. */
+static int use_scratch(const struct batch *b, struct err *e)
+{
+	if (b->opts.run.scratch && setenv("TMPDIR", CONF_SCRATCH_IN_JOB, true) < 0)
+		return err_sys(e, -errno, "cannot set TMPDIR");
+	return 0;
+}
+
 static int run_lines(struct batch *b, struct err *e)
 {
 	int r;
 
 	r = plan_concurrency(b, e);
 	if (r == 0 && b->opts.detach)
-		return batch_submit(b, e);
+		return use_scratch(b, e) < 0 ? -ENOMEM : batch_submit(b, e);
 	if (r == 0)
 		r = batch_run_init(b, e);
 	if (r == 0)
 		r = batch_output_init(b, e);
+	if (r == 0)
+		r = use_scratch(b, e);
 	if (r == 0)
 		r = batch_run(b, e);
 	batch_output_done(b);
@@ -286,6 +300,31 @@ static void occupy_stdio(void)
 			(void)!open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
 }
 
+static int prepare_environment(struct run_opts *o, struct err *e)
+{
+	static struct run_checkpoint checkpoint;
+
+	if (o->wide && wide_prepare(o, e) != 0)
+		return -EINVAL;
+	return run_checkpoint_prepare(&checkpoint, o, e);
+}
+
+/* Lets mosix-run's parser judge its options, for a job like those of the lines. */
+static void parse_options(const struct argp *own, struct batch_opts *o, int argc, char **argv)
+{
+	_cleanup_free_ char **words = calloc((size_t)argc + 4, sizeof(*words));
+	int count = 1;
+
+	if (!words)
+		argp_failure(NULL, RUN_EXIT_FAILED, ENOMEM, "cannot read the options");
+	words[0] = argv[0];
+	count += run_options_take(own, &argc, argv, words + 1);
+	argp_parse(own, argc, argv, 0, NULL, o);
+	words[count++] = (char *)(o->detach ? "--detach" : "--close-fds");
+	words[count++] = (char *)"sh";
+	run_opts_parse(&o->run, count, words);
+}
+
 int main(int argc, char **argv)
 {
 	static const struct argp argp = {
@@ -294,7 +333,9 @@ int main(int argc, char **argv)
 		.children = queue_options_children,
 		.args_doc = "[FILE]",
 		.doc = "Run each line of FILE, or of standard input, as a job on the best node of "
-		       "the cluster.\vSee mosix-batch(1).",
+		       "the cluster.\vMost long options of mosix-run work too, such as --scratch "
+		       "and "
+		       "--checkpoint-every. See mosix-batch(1).",
 	};
 	struct batch b = {.state_fd = -1, .begun_ms = clock_ms(), .tty = isatty(STDERR_FILENO)};
 	struct err e;
@@ -302,9 +343,11 @@ int main(int argc, char **argv)
 
 	occupy_stdio();
 	argp_err_exit_status = RUN_EXIT_FAILED;
-	argp_parse(&argp, argc, argv, 0, NULL, &b.opts);
-	queue_prepare_environment(&b.opts.job.message);
-	r = run_batch(&b, &e);
+	parse_options(&argp, &b.opts, argc, argv);
+	queue_prepare_environment(b.opts.run.spread ? NULL : &b.opts.job.message);
+	r = prepare_environment(&b.opts.run, &e);
+	if (r == 0)
+		r = run_batch(&b, &e);
 	if (r < 0)
 		batch_say(&b, "%s", e.text);
 	b.state_fd = fd_close(b.state_fd);

@@ -29,27 +29,26 @@ struct run_opts batch_line_options(const struct batch *b, const struct batch_lin
 				   char *argv[BATCH_ARGC + 1])
 {
 	const struct queue_options *job = &b->opts.job;
+	struct run_opts o = b->opts.run;
 
 	argv[0] = (char *)"/bin/sh";
 	argv[1] = (char *)"-c";
 	argv[2] = l->text;
 	argv[3] = NULL;
-	return (struct run_opts){
-		.message_prefix = "mosix-batch",
-		.name = b->opts.name,
-		.best = !job->queue,
-		.or_home = !job->queue,
-		.any_cpu = b->opts.nodes,
-		.detach = b->opts.detach,
-		.queue = job->queue ? (Mosix__QueueOptions *)&job->message : NULL,
-		.memory = job->memory,
-		.time_limit = job->time_limit,
-		.on_end = job->on_end,
-		.no_terminal = true,
-		.verbose = b->opts.verbose,
-		.argv = argv,
-		.argc = BATCH_ARGC,
-	};
+	o.message_prefix = "mosix-batch";
+	o.name = b->opts.name;
+	o.best = o.or_home = !job->queue && !o.home && !o.spread;
+	o.any_cpu = b->opts.nodes;
+	o.queue = job->queue ? (Mosix__QueueOptions *)&job->message : NULL;
+	o.memory = job->memory;
+	o.time_limit = job->time_limit;
+	o.on_end = job->on_end;
+	o.no_terminal = true;
+	o.inherits = false;
+	o.verbose = b->opts.verbose;
+	o.argv = argv;
+	o.argc = BATCH_ARGC;
+	return o;
 }
 
 /* ------------------------------------------------------------------------- in the child */

@@ -38,7 +38,8 @@ static const struct subcommand subcommands[] = {
 	{"ps", ctl_ps, "jaectlos>" CTL_CHOICE, "[PID|JOB...]", "list jobs and where they run",
 	 "Lists your jobs that were started on this node or run on it. --cluster lists\n"
 	 "your jobs on all nodes. --ended shows how detached jobs ended in the last week.\n"
-	 "A job with --spread has one row, which sums its children; --tree lists them.",
+	 "A job with --spread has one row, which sums its children; so has an array, and\n"
+	 "a job with --nodes. --tree lists their members.",
 	 "mosixctl ps -l\nmosixctl ps -o job,node,pcpu,command -s -pcpu\nmosixctl ps --ended"},
 	{"top", ctl_top, "atbdnosA", "", "show a live list of jobs",
 	 "Shows a live, full-screen list of jobs, sorted by CPU use. Arrow keys scroll and\n"
@@ -64,7 +65,7 @@ static const struct subcommand subcommands[] = {
 	 "For a waiting or parked job, says what it waits for and who is ahead of it.\n"
 	 "The exit status is 1 if the job cannot move.",
 	 "mosixctl explain 1.17"},
-	{"logs", ctl_logs, "!", "PID|JOB", "print the output of a detached job",
+	{"logs", ctl_logs, "j!", "PID|JOB", "print the output of a detached job",
 	 "Prints the file to which a detached job writes, also after the job has ended.",
 	 "mosixctl logs 1.17\nmosixctl logs -f 1.17"},
 	{"usage", ctl_show_usage, "jBSU+", "", "sum what ended jobs have used",

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* main() of mosix-run: starts a job and acts as its deputy (deputy.h), unless it is detached. */
+#include <argp.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +19,10 @@
 #include "common/job_id.h"
 #include "common/safe_text.h"
 #include "common/system/kernel_version.h"
+#include "common/version.h"
 #include "job/watcher/deputy_call.h"
+
+const char *argp_program_version = "mosix-run " MOSIX_VERSION;
 
 static int print_job_number(const struct deputy *d, const struct run_opts *o)
 {

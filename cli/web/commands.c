@@ -27,6 +27,7 @@ static const struct web_command commands[] = {
 	{"moves", {"moves", "--json", "--all", "--last=300"}, {NULL}},
 	{"way", {"moves", "--json"}, {"job"}},
 	{"explain", {"explain", "--json"}, {"job"}},
+	{"logs", {"logs", "--json"}, {"job"}},
 	{"check", {"check", "--json"}, {NULL}},
 	{"migrate", {"migrate", "--json"}, {"job", "node"}},
 	{"checkpoint", {"checkpoint", "--json"}, {"job", "file"}},

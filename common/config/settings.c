@@ -368,6 +368,7 @@ static const struct key keys[] = {
 	{"users", "memory", U32(user_memory), 0, 1u << 30, QUANTITY_MIB},
 	{"users", "processes", U32(user_processes), 0, 1u << 22, 0},
 	{"users", "cpus", U32(user_cpus), 0, 1000000, QUANTITY_PERCENT},
+	{"queue", "binding", set_bool, offsetof(struct conf, binds_needs), 0, 0, 0},
 	{"balance", "enabled", set_bool, offsetof(struct conf, balance), 0, 0, 0},
 	{"balance", "home_threshold", U32(home_threshold), 0, 100000, 0},
 	{"balance", "residency", U32(residency), 0, 86400, QUANTITY_SECONDS},

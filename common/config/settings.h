@@ -73,6 +73,7 @@ struct conf {
 	uint32_t residency;      /* seconds */
 	uint32_t hysteresis;     /* percent */
 	uint32_t memory_reserve; /* MiB */
+	bool binds_needs;        /* [queue] binding */
 	bool memory_guard;       /* freeze and park jobs before memory runs out */
 	bool any_cpu;            /* jobs may start on nodes without this node's instructions */
 	bool guard_opens;  /* [files] guard_opens: see mfsfuse/server/sharing/local_mappings.h */

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -193,4 +194,35 @@ int user_cgroups_update(struct mosixd *d, struct err *e)
 			result = r;
 	}
 	return result;
+}
+
+int user_cgroup_limit_copy(const char *cgroup, uint32_t uid, uint32_t cpus, uint32_t memory_mib,
+			   struct err *e)
+{
+	struct cgroup_limit limits[] = {{"memory", "memory.max", "max"}, {"cpu", "cpu.max", "max"}};
+
+	if (memory_mib)
+		snprintf(limits[0].value, sizeof(limits[0].value), "%lu",
+			 (uint64_t)memory_mib << 20);
+	if (cpus)
+		snprintf(limits[1].value, sizeof(limits[1].value), "%lu %lu",
+			 cpus * CPU_PERIOD_USEC, CPU_PERIOD_USEC);
+	for (const struct cgroup_limit *l = limits; l < limits + ARRAY_SIZE(limits); l++) {
+		int r;
+
+		if (!is_limit_set(l)) {
+			(void)cgroup_write(cgroup, l->file, l->value);
+			continue;
+		}
+		r = jobs_cgroup_may_enable(l->controller) ? enable_controller(l->controller)
+							  : -ENOTSUP;
+		if (r == 0 && uid)
+			r = cgroup_enable(user_cgroup_path(uid).s, l->controller);
+		if (r == 0)
+			r = set_limit(cgroup, l);
+		if (r < 0)
+			return err_sys(e, r, "cannot set %s of control groups v2", l->file);
+	}
+	limit_swap(cgroup, &limits[0]);
+	return 0;
 }

@@ -27,5 +27,11 @@ int user_cgroup_prepare(struct mosixd *d, uint32_t uid, struct err *e);
 void user_cgroup_remove_if_empty(uint32_t uid);
 /* Applies the configured limits to the existing users' cgroups. Fails if one lacks a limit. */
 int user_cgroups_update(struct mosixd *d, struct err *e);
+/*
+ * Gives the @cgroup of one copy the CPU time of @cpus, and @memory_mib without swap; 0 is no limit.
+ * @uid is the user whose cgroup contains it, or 0. Returns 0, or a negative errno with @e set.
+ */
+int user_cgroup_limit_copy(const char *cgroup, uint32_t uid, uint32_t cpus, uint32_t memory_mib,
+			   struct err *e);
 
 #endif

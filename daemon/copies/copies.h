@@ -119,6 +119,7 @@ unsigned int copies_count(struct mosixd *d);
 unsigned int copies_count_foreign(struct mosixd *d);
 /* True if the queue counts the CPUs and memory of @c as taken. */
 bool copy_holds_room(const struct copy *c);
+void copy_cgroup(const struct copy *c, char *ret, size_t size);
 /* Returns the copy whose guest is @pid or whose cgroup contains @pid, or NULL. */
 struct copy *copies_find_pid(struct mosixd *d, pid_t pid);
 /* Starts a guest for a new copy. Returns 0, or a negative errno with @e set. */

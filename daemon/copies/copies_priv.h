@@ -55,7 +55,6 @@ bool copy_is_live_and_foreign(const struct copy *c);
 /* Returns "HOME.SEQ.GEN", such as "1.17.2", in a static buffer. */
 const char *copy_title(const struct copy *c);
 bool copy_parse_title(const char *text, uint64_t *ret_job, uint32_t *ret_gen);
-void copy_cgroup(const struct copy *c, char *ret, size_t size);
 /* Thaws the copy, whose interrupted system calls then continue. Returns 0 or a negative errno. */
 int copy_thaw(const struct copy *c);
 /* Hands an accepted image connection to the guest that waits for @token. Takes @fd. */

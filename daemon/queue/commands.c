@@ -80,6 +80,7 @@ void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_
 		row = p->list[m.n_jobs] = &p->rows[m.n_jobs];
 		fill_row(row, w->record);
 		row->has_pid &= !asker || !asker->inside; /* a family has its own PIDs */
+		row->waits_for = (char *)explain_reason(d, w);
 		row->queue = &p->options[m.n_jobs++];
 		*row->queue = waiting_options(w);
 		bytes += mosix__job_row__get_packed_size(row);
@@ -94,7 +95,8 @@ void queue_announce(struct mosixd *d, const struct requester *who, bool all, Mos
 {
 	m->waiting_jobs = all ? waiting_count() : waiting_count_user(who->uid);
 	for (const struct job *j = jobs_first(d); j && m->waiting_jobs; j = j->hh.next)
-		if ((all || j->spec->uid == who->uid) && !j->end.returns && waiting_find(j->id))
+		if ((all || j->spec->uid == who->uid) && !j->end.returns && waiting_find(j->id) &&
+		    !j->spec->queue->array_job)
 			m->waiting_jobs--;
 	m->has_waiting_jobs = m->has_waiting_from = m->waiting_jobs > 0;
 	m->waiting_from = 1;

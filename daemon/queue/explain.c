@@ -23,6 +23,7 @@ struct answer {
 	Mosix__Waiting m;
 	char texts[SENTENCES_MAX][ERR_MAX], *list[SENTENCES_MAX];
 	uint64_t ahead[2];
+	bool is_brief; /* only the reason matters */
 };
 
 /* Adds a sentence. The first @reason that is not NULL becomes that of the answer. */
@@ -33,7 +34,7 @@ __attribute__((format(printf, 3, 4))) static void say(struct answer *a, const ch
 
 	if (!a->m.reason)
 		a->m.reason = (char *)reason;
-	if (a->m.n_sentences == SENTENCES_MAX)
+	if (a->is_brief || a->m.n_sentences == SENTENCES_MAX)
 		return;
 	va_start(args, format);
 	vsnprintf(a->texts[a->m.n_sentences], ERR_MAX, format, args);
@@ -79,6 +80,8 @@ static void say_place(struct mosixd *d, struct answer *a, uint64_t job, const st
 		say(a, "nodes",
 		    "It waits for a node: those that it may run on are down, drained, blocked or "
 		    "too small (see mosixctl nodes)");
+	if (a->is_brief)
+		return;
 	if (p.is_reserved)
 		say(a, NULL, "%s gathers room for it", node_title(d, p.node));
 	a->m.has_ahead = true;
@@ -165,26 +168,41 @@ static void send_answer(struct mosixd *d, const struct requester *who, uint64_t 
 	request_answer(d, who, &reply);
 }
 
-void explain_waiting(struct mosixd *d, const struct requester *who, const struct waiting_job *w)
+static void say_cause(struct mosixd *d, struct answer *a, const struct waiting_job *w)
 {
 	const struct need need = waiting_need(w);
-	struct answer a = {.m = MOSIX__WAITING__INIT};
 	struct err e;
 
 	if (turns_check_home(d, &e) < 0 || jobs_check_room(d, need.uid, &e) < 0)
-		say(&a, "nodes", "It cannot start now: %s", e.text);
+		say(a, "nodes", "It cannot start now: %s", e.text);
 	if (w->record->end_reason)
-		say(&a, "user", "It is about to end: %s", w->record->end_reason);
+		say(a, "user", "It is about to end: %s", w->record->end_reason);
 	else if (w->is_barred)
-		say(&a, "user", "It waits until its home admits its user again");
+		say(a, "user", "It waits until its home admits its user again");
 	else if (w->array && !w->record->held && !w->record->n_after)
-		say_tasks(d, &a, w->array);
+		say_tasks(d, a, w->array);
 	else if (w->in_line)
-		say_place(d, &a, w->record->job, &need, w->in_line);
+		say_place(d, a, w->record->job, &need, w->in_line);
 	else if (w->life.state == LIFE_BLOCKED && !parts_are_starting(w))
-		say_blocks(&a, w->record);
+		say_blocks(a, w->record);
 	else
-		say(&a, "turn", "It will try to start soon");
+		say(a, "turn", "It will try to start soon");
+}
+
+const char *explain_reason(struct mosixd *d, const struct waiting_job *w)
+{
+	static struct answer a = {.is_brief = true};
+
+	a.m.reason = NULL;
+	say_cause(d, &a, w);
+	return a.m.reason;
+}
+
+void explain_waiting(struct mosixd *d, const struct requester *who, const struct waiting_job *w)
+{
+	struct answer a = {.m = MOSIX__WAITING__INIT};
+
+	say_cause(d, &a, w);
 	if (w->record->nodes > 1 && !w->array)
 		say(&a, NULL, "It holds %u of the %u nodes that it needs", parts_count(w),
 		    w->record->nodes);

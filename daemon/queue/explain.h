@@ -9,6 +9,8 @@ struct job;
 struct waiting_job;
 
 void explain_waiting(struct mosixd *d, const struct requester *who, const struct waiting_job *w);
+/* Returns only the word of Waiting.reason, and is much faster. */
+const char *explain_reason(struct mosixd *d, const struct waiting_job *w);
 void explain_parked(const struct job *j, const struct requester *who);
 
 #endif

@@ -6,6 +6,7 @@
 #include "daemon/cluster/dispatch.h"
 #include "daemon/home/jobs.h"
 #include "daemon/queue/arrays.h"
+#include "daemon/queue/binding.h"
 #include "daemon/queue/granting.h"
 #include "daemon/queue/parked.h"
 #include "daemon/queue/parts.h"
@@ -71,6 +72,13 @@ static void on_sampled(struct mosixd *d)
 	arrays_review(d);
 	asking_tick(d);
 	granting_tick(d);
+	binding_tick(d);
+}
+
+static void on_copy_removed(struct copy *c)
+{
+	binding_on_copy_removed(c);
+	granting_on_copy_gone(c);
 }
 
 static void on_job_ending(struct job *j)
@@ -126,7 +134,8 @@ const struct subscriptions queue_subscriptions = {
 	.count_granted = granting_count,
 	.sampled = on_sampled,
 	.copy_exited = granting_on_copy_gone,
-	.copy_removed = granting_on_copy_gone,
+	.copy_removed = on_copy_removed,
+	.describe_start = binding_on_start,
 	.take_room = granting_take_room,
 	.job_submitted = submit_job,
 	.describe_job = time_limit_describe,

@@ -33,7 +33,7 @@
 
 struct queue_user {
 	uint32_t uid;
-	unsigned int jobs;
+	unsigned int jobs, tasks; /* the second are among the first */
 	size_t job_bytes;
 	size_t counted_bytes; /* its part of total_bytes */
 	struct samples samples;
@@ -45,6 +45,7 @@ static struct ledger *ledger;
 static struct waiting_job *table;
 static struct task_array *arrays;
 static struct queue_user *users;
+static unsigned int total_tasks;
 static size_t total_bytes;
 static uint64_t *successes; /* those in the ledger, while it is read */
 static size_t success_count, success_max;
@@ -93,14 +94,14 @@ struct waiting_job *waiting_first(void)
 
 unsigned int waiting_count(void)
 {
-	return HASH_COUNT(table);
+	return HASH_COUNT(table) - total_tasks;
 }
 
 unsigned int waiting_count_user(uint32_t uid)
 {
 	const struct queue_user *u = find_user(uid);
 
-	return u ? u->jobs : 0;
+	return u ? u->jobs - u->tasks : 0;
 }
 
 struct task_array *waiting_first_array(void)
@@ -157,6 +158,8 @@ static void insert(struct queue_user *u, struct waiting_job *w, Mosix__WaitingJo
 			      record->n_after * DEPENDENCY_BYTES + record->n_allowed * NODE_BYTES);
 	HASH_ADD_KEYPTR(hh, table, &record->job, sizeof(record->job), w);
 	u->jobs++;
+	u->tasks += record->array_job != 0;
+	total_tasks += record->array_job != 0;
 	u->job_bytes += w->bytes;
 	recount(u);
 }
@@ -167,6 +170,8 @@ static void drop(struct waiting_job *w)
 
 	HASH_DEL(table, w);
 	u->jobs--;
+	u->tasks -= w->record->array_job != 0;
+	total_tasks -= w->record->array_job != 0;
 	u->job_bytes -= w->bytes;
 	recount(u);
 	if (w->array) {
@@ -353,7 +358,7 @@ int waiting_check_limits(uint32_t uid, struct err *e)
 			       "you have reached the limit of %u waiting jobs, or of %u MiB for "
 			       "their commands and environments; try again when some have run",
 			       USER_JOBS_MAX, USER_BYTES_MAX >> 20);
-	if (waiting_count() >= HOME_JOBS_MAX || total_bytes >= HOME_BYTES_MAX)
+	if (HASH_COUNT(table) >= HOME_JOBS_MAX || total_bytes >= HOME_BYTES_MAX)
 		return err_set(
 			e, -EAGAIN,
 			"this node has reached its limit of %u waiting jobs, or of %u MiB for "

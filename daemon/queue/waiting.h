@@ -63,6 +63,7 @@ int waiting_disk_error(void);
 struct waiting_job *waiting_find(uint64_t job);
 /* The jobs follow in the order of their numbers, except for the tasks of arrays. */
 struct waiting_job *waiting_first(void);
+/* These two count an array as one job. */
 unsigned int waiting_count(void);
 unsigned int waiting_count_user(uint32_t uid);
 struct task_array *waiting_first_array(void);

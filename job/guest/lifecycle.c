@@ -672,7 +672,7 @@ static char *list_warnings(const struct guest *g)
 		{*life.delivery.text, life.delivery.text},
 		{memory_use_has_lost_process(g->copy.cgroup),
 		 "the kernel has killed a process of the job for lack of memory; -m reserves some, "
-		 "unless the node limits its users"},
+		 "unless the node limits its users; a queued job may get no more than its -m"},
 		{life.end.killed_others,
 		 "the program has left processes running, which were killed; "
 		 "--wait-all waits for them"},

@@ -19,6 +19,15 @@ variables() {
 }
 step "variables give a job its number, CPUs and memory" variables
 
+batch_options() {
+	assert_eq "$(here mosix-batch -q --scratch --nodes n2 <<<'echo $(hostname) $TMPDIR')" 'n2 /run/scratch'
+	assert_match "$(here mosix-batch --name --lock --class 3 --spread <<<'mosixctl ps -o name,state')" ' *--lock +running$'
+	assert_match "$(fails here mosix-batch --recover --checkpoint-every=1h <<<true 2>&1)" '^mosix-batch: --recover needs --detach'
+	here mosix-batch --detach --recover --checkpoint-every 1s <<<'sleep 1000'
+	wait_for 20 here sh -c 'ls mosix-*.ckpt'
+}
+step "mosix-batch takes the options of mosix-run" batch_options
+
 # listener PORT: starts a job that listens on a free port, and then on PORT, once "PORT.go" exists; prints its number
 listener() {
 	local job

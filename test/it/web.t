@@ -110,6 +110,39 @@ warning_of_move() {
 }
 try "a warning of a move appears" warning_of_move
 
+several() {
+	local array waiting
+	array=$(start tasks --array 1-1000%1 -o /dev/null sleep 7006)
+	waiting=$(start later -q --after "$job" -o /dev/null true)
+	page open "$alice_url#queue"
+	page rows "$array" "$waiting"
+	page sees "tr:has(a:text-is('$array'))" '1 running, 999 waiting'
+	page sees "tr:has(a:text-is('$waiting'))" 'other jobs'
+	page go jobs/tasks
+	page rows "$array"
+	page go queue
+	page click '[aria-label="Choose all"]'
+	looks chosen
+	page press Kill…
+	page click 'dialog button:text-is("Kill")'
+	page notice '2 jobs have got SIGTERM'
+	assert_status 143 alice mosixctl wait -q "$array"
+	assert_status 143 alice mosixctl wait -q "$waiting"
+}
+try "an array is one line; the queue says why jobs wait, and kills several at once" several
+
+output() {
+	local talker
+	talker=$(start talker -n n2 -o talk.out sh -c 'printf "<b>first</b>\f\0\377\n"; until [ -e talk.go ]; do sleep 0.1; done; echo last')
+	page open "$alice_url#job/$talker"
+	page sees .output '<b>first</b>'
+	alice touch talk.go
+	page sees .output last
+	looks output
+	alice rm talk.go talk.out
+}
+try "a job's page shows its output, as text" output
+
 queue() {
 	first=$(start first -q --after "$job" -o /dev/null true)
 	second=$(start second -q --after "$job" -o /dev/null -m 100M true)

@@ -325,6 +325,24 @@ static void add_unsaved(struct table *t, const Mosix__JobRow *row, const Mosix__
 	table_add(t, "%s", row->save_problem ? row->save_problem : "-");
 }
 
+static void add_why(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	table_add(t, "%s", row->waits_for ? row->waits_for : "-");
+}
+
+static void add_gpus(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	add_if_queued(t, row, job_queue_of(row)->gpus);
+}
+
+static void add_index(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
+{
+	if (job_queue_of(row)->array_job)
+		table_add(t, "%u", row->queue->task_index);
+	else
+		table_add(t, "-");
+}
+
 static void add_after(struct table *t, const Mosix__JobRow *row, const Mosix__Reply *nodes)
 {
 	const Mosix__QueueOptions *q = job_queue_of(row);
@@ -365,6 +383,9 @@ static double by_declared(const Mosix__JobRow *row) { return (double)row->memory
 static double by_limit(const Mosix__JobRow *row) { return row->time_limit; }
 static double by_submitted(const Mosix__JobRow *row) { return (double)job_queue_of(row)->submitted_ms; }
 static double by_saved(const Mosix__JobRow *row) { return (double)row->saved; }
+static double by_gpus(const Mosix__JobRow *row) { return job_queue_of(row)->gpus; }
+static double by_index(const Mosix__JobRow *row) { return job_queue_of(row)->task_index; }
+static const char *by_why(const Mosix__JobRow *row) { return text_of(row->waits_for); }
 static const char *by_name(const Mosix__JobRow *row) { return text_of(row->name); }
 static const char *by_command(const Mosix__JobRow *row) { return text_of(row->command); }
 static const char *by_state(const Mosix__JobRow *row) { return text_of(row->state); }
@@ -398,6 +419,9 @@ static const struct job_field fields[] = {
 	{"cpus", ">CPUS", add_cpus, by_cpus, NULL},
 	{"declared", ">DECLARED", add_declared, by_declared, NULL},
 	{"limit", ">LIMIT", add_limit, by_limit, NULL},
+	{"gpus", ">GPUS", add_gpus, by_gpus, NULL},
+	{"index", ">INDEX", add_index, by_index, NULL},
+	{"why", "WHY", add_why, NULL, by_why},
 	{"tries", ">TRIES", add_tries, by_tries, NULL},
 	{"submitted", ">SUBMITTED", add_submitted, by_submitted, NULL},
 	{"after", "AFTER", add_after, NULL, NULL},

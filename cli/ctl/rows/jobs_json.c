@@ -150,6 +150,10 @@ static bool put_queue(const Mosix__JobRow *row)
 	put_int_or_null(KEY("tries"), row->queue, job_tries(row));
 	put_int_or_null(KEY("retries"), row->queue, q->retries);
 	put_int_or_null(KEY("submitted"), row->queue, (int64_t)(q->submitted_ms / 1000));
+	if (!row->waits_for)
+		put_raw(KEY("why"), "null");
+	else if (!put_string(KEY("why"), row->waits_for))
+		return false;
 	put_int(KEY("gpus"), q->gpus);
 	put_int(KEY("nodes"), q->nodes ? q->nodes : 1);
 	put_job_or_null(KEY("part_of"), q->leader);

@@ -10,10 +10,12 @@
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/ctl/core/errors.h"
+#include "cli/ctl/core/output.h"
 #include "cli/ctl/core/requests.h"
 #include "cli/ctl/show/commands.h"
 #include "common/cleanup.h"
@@ -21,6 +23,7 @@
 #include "common/net/message.h"
 
 #define LOOK_USEC 200000
+#define JSON_BYTES (64 << 10) /* the end of the output that --json gives */
 
 struct position {
 	dev_t dev;
@@ -64,8 +67,28 @@ static int open_output(const Mosix__JobOutput *o)
 	return fd;
 }
 
+static int print_end_as_json(int fd, off_t size, const char *path, struct err *e)
+{
+	const off_t first = MAX(size - JSON_BYTES, 0);
+	char text[JSON_BYTES + 1];
+	const ssize_t n = pread(fd, text, JSON_BYTES, first);
+
+	if (n < 0)
+		return err_sys(e, -errno, "cannot read the job's output %s", path);
+	for (ssize_t i = 0; i < n; i++)
+		if (!text[i])
+			text[i] = ' ';
+	text[n] = '\0';
+	return ctl_json_print(json_pack("{s:o, s:I, s:o}", "file", ctl_json_str(path),
+					"skipped_bytes", (json_int_t)first, "text",
+					ctl_json_str(text)))
+		       ? err_set(e, -EIO, "cannot write the output")
+		       : 0;
+}
+
 /* Prints the file from @at on, or from its start if it has been replaced or cut. */
-static int print_rest(const Mosix__JobOutput *o, struct position *at, struct err *e)
+static int print_rest(const struct ctl *ctl, const Mosix__JobOutput *o, struct position *at,
+		      struct err *e)
 {
 	_cleanup_fd_ int fd = open_output(o);
 	char buffer[1 << 16];
@@ -76,6 +99,8 @@ static int print_rest(const Mosix__JobOutput *o, struct position *at, struct err
 		return err_set(e, -EINVAL, "the job's output %s is no regular file", o->path);
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return err_sys(e, fd < 0 ? fd : -errno, "cannot read the job's output %s", o->path);
+	if (ctl->json)
+		return print_end_as_json(fd, st.st_size, o->path, e);
 	if (st.st_dev != at->dev || st.st_ino != at->inode || st.st_size < at->offset)
 		*at = (struct position){st.st_dev, st.st_ino, 0};
 	while ((n = pread(fd, buffer, sizeof(buffer), at->offset)) > 0) {
@@ -94,6 +119,8 @@ static int print_output(struct ctl *ctl, const Mosix__Reply *m, struct position 
 	const Mosix__JobOutput *o = m->output;
 	int r;
 
+	if (ctl->json && (o ? o->is_starting : m->waiting != NULL))
+		return err_set(e, -EAGAIN, "job %s has not started yet", ctl->argv[0]);
 	if (!o && m->waiting) {
 		if (!ctl->follow)
 			ctl_warn("job %s waits in the queue", ctl->argv[0]);
@@ -105,7 +132,7 @@ static int print_output(struct ctl *ctl, const Mosix__Reply *m, struct position 
 		return err_set(e, -ENODATA,
 			       "job %s has no output file; mosix-run -d -o FILE gives it one",
 			       ctl->argv[0]);
-	r = print_rest(o, at, e);
+	r = print_rest(ctl, o, at, e);
 	if (r == -ENOENT && o->is_starting)
 		return 1;
 	return r < 0 ? r : !o->has_ended;
@@ -141,6 +168,8 @@ int ctl_logs(struct ctl *ctl)
 
 	if (ctl->argc != 1)
 		return ctl_usage("logs needs one job or process number");
+	if (ctl->json && ctl->follow)
+		return ctl_usage("logs takes either --json or --follow");
 	q.has_only_output = q.only_output = true;
 	r = ctl_parse_job(ctl->argv[0], &q);
 	if (!r)

@@ -21,10 +21,7 @@
 #include "common/config/quantity.h"
 #include "common/net/published_port.h"
 #include "common/number.h"
-#include "common/version.h"
 #include "job/container/job_spec.h"
-
-const char *argp_program_version = "mosix-run " MOSIX_VERSION;
 
 enum {
 	OPT_EVERY = 256,

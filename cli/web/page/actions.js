@@ -2,17 +2,33 @@
 // The things that the user can do to jobs and nodes.
 
 /** @import {ClusterNode, Job} from './types.js' */
-import {feeds, isPresent, nodeName, nodes} from './cluster.js';
+import {feeds, isPresent, jobOrder, nodeName, nodes} from './cluster.js';
 import {ask, report} from './dialogs.js';
 import {h} from './dom.js';
-import {bytes, duration, withFullStop} from './format.js';
-import {run} from './server.js';
+import {bytes, count, duration, withFullStop} from './format.js';
+import {reasonOf, run} from './server.js';
 
 /** @type {typeof report} */
 async function act(task, action) {
 	await report(task, action);
 	for (const feed of [feeds.nodes, feeds.jobs, feeds.moves])
 		feed.refresh();
+}
+
+/** Returns "job 1.5" or "3 jobs". @param {Job[]} jobs */
+const titleOf = jobs => jobs.length === 1 ? `job ${jobs[0].job}` : count(jobs.length, 'job');
+/** Returns "Job 1.5 is" or "3 jobs are". @param {Job[]} jobs @param {string} one @param {string} many */
+const sentence = (jobs, one, many) => jobs.length === 1 ? `Job ${jobs[0].job} ${one}` : `${titleOf(jobs)} ${many}`;
+
+/** The newest waiting job goes first, so that none starts in the room of another.
+ * @param {string} command @param {Job[]} jobs @param {Record<string, string>} [operands] */
+async function runForEach(command, jobs, operands) {
+	const failures = [];
+
+	for (const {job} of jobs.toSorted((a, b) => Math.sign(a.node) - Math.sign(b.node) || jobOrder(b.job) - jobOrder(a.job)))
+		failures.push(...await run(command, {job, ...operands}).then(() => [], error => [reasonOf(error)]));
+	if (failures.length)
+		throw new Error(jobs.length === 1 ? failures[0] : `It has failed for ${failures.length} of them: ${failures[0]}`);
 }
 
 /** @param {string} job @param {number} node */
@@ -35,12 +51,17 @@ export async function move({job, node}) {
 		await moveTo(job, Number(form.node));
 }
 
-const SWITCHED = {lock: 'is locked to its node', unlock: 'may move again', freeze: 'is frozen', continue: 'goes on'};
+const SWITCHED = {
+	lock: ['is locked to its node', 'are locked to their nodes'],
+	unlock: ['may move again', 'may move again'],
+	freeze: ['is frozen', 'are frozen'],
+	continue: ['goes on', 'go on'],
+};
 
-/** @param {keyof SWITCHED} command @param {Job} job */
-export const control = (command, {job}) => act(`${command} job ${job}`, async () => {
-	await run(command, {job});
-	return `Job ${job} ${SWITCHED[command]}.`;
+/** @param {keyof SWITCHED} command @param {Job[]} jobs */
+export const control = (command, ...jobs) => act(`${command} ${titleOf(jobs)}`, async () => {
+	await runForEach(command, jobs);
+	return `${sentence(jobs, SWITCHED[command][0], SWITCHED[command][1])}.`;
 });
 
 /** @param {Job} job */
@@ -60,36 +81,38 @@ export async function checkpoint({job, cwd, home}) {
 		});
 }
 
-/** @param {Job} job */
-export async function setPriority({job, priority}) {
-	const form = await ask({title: `Priority of job ${job}`, verb: 'Set', body: [
+/** @param {Job[]} jobs */
+export async function setPriority(...jobs) {
+	const {priority} = jobs[0];
+	const form = await ask({title: `Priority of ${titleOf(jobs)}`, verb: 'Set', body: [
 		h('label', {}, 'From -100 to 100',
 			h('input', {name: 'priority', type: 'number', min: -100, max: 100, value: priority ?? 0, required: true})),
 		h('p', {}, 'Your job with the highest priority goes first, and may park one with a lower priority.'),
 	]});
 
 	if (form)
-		await act(`change the priority of job ${job}`, async () => {
-			await run('priority', {job, ...form});
-			return `Job ${job} has priority ${form.priority}.`;
+		await act(`change the priority of ${titleOf(jobs)}`, async () => {
+			await runForEach('priority', jobs, form);
+			return `${sentence(jobs, 'has', 'have')} priority ${form.priority}.`;
 		});
 }
 
-/** @param {Job} job */
-export async function kill({job, user, command, state}) {
-	const isAsleep = ['frozen', 'stopped', 'parked'].includes(state);
-	const form = await ask({title: `Kill job ${job} of ${user}?`, verb: 'Kill', destroys: true, body: [
-		h('code', {class: 'block'}, command),
-		h('p', {}, 'The job loses all work that it has not saved.'),
+/** @param {Job[]} jobs */
+export async function kill(...jobs) {
+	const state = jobs.find(job => ['frozen', 'stopped', 'parked'].includes(job.state))?.state, isAsleep = Boolean(state);
+	const users = [...new Set(jobs.map(job => job.user))].join(', ');
+	const form = await ask({title: `Kill ${titleOf(jobs)} of ${users}?`, verb: 'Kill', destroys: true, body: [
+		jobs.length === 1 && h('code', {class: 'block'}, jobs[0].command),
+		h('p', {}, 'A job loses all work that it has not saved.'),
 		h('label', {class: 'choice'}, h('input', {name: 'force', type: 'checkbox', checked: isAsleep}),
 			'Do not let it clean up (SIGKILL)'),
 		isAsleep && h('p', {}, `A ${state} job may take SIGTERM only when it goes on.`),
 	]});
 
 	if (form)
-		await act(`kill job ${job}`, async () => {
-			await run(form.force ? 'kill' : 'terminate', {job});
-			return `Job ${job} has got ${form.force ? 'SIGKILL' : 'SIGTERM'}.`;
+		await act(`kill ${titleOf(jobs)}`, async () => {
+			await runForEach(form.force ? 'kill' : 'terminate', jobs);
+			return `${sentence(jobs, 'has', 'have')} got ${form.force ? 'SIGKILL' : 'SIGTERM'}.`;
 		});
 }
 

@@ -46,7 +46,7 @@ export const nodeName = node => nodeNames(nodes()).get(node) || (node ? `node ${
 export const findJob = id => jobsById(jobs()).get(id);
 /** Waiting and parked jobs have node 0. @param {number} node */
 export const jobsOn = node => jobsByNode(jobs()).get(node) ?? [];
-export const startedJobs = cached((/** @type {Job[]} */ all) => all.filter(job => job.node));
+export const startedJobs = cached((/** @type {Job[]} */ all) => all.filter(job => job.node || job.tasks?.running));
 /** Counts the waiting jobs that the server leaves out of a long queue. */
 export const unlistedCount = () =>
 	Math.max(0, (feeds.jobs.read()?.waiting ?? 0) - jobsOn(0).filter(job => job.state === 'waiting').length);

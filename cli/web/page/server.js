@@ -36,7 +36,8 @@ function turns(max) {
 // A browser opens six connections to a server. Commands that may wait long for other nodes leave two of them free.
 const lists = turns(2), tasks = turns(2), others = turns(Infinity);
 /** @type {Record<string, typeof others | undefined>} */
-const TURNS = {jobs: lists, ended: lists, moves: lists, way: lists, explain: lists, check: tasks, migrate: tasks, checkpoint: tasks};
+const TURNS = {jobs: lists, ended: lists, moves: lists, way: lists, explain: lists, logs: lists,
+	check: tasks, migrate: tasks, checkpoint: tasks};
 
 /**
  * Returns the command's JSON and its warnings. Throws an Error with the reason if the command is refused.

@@ -7,10 +7,11 @@
  * @typedef {{node: number, name: string, address: string, self: boolean, state: string, problem: string,
  *	flags: string[], age_ms: number | null, load: number, runnable: number, speed: number, cpus_usable: number,
  *	memory_usable_bytes: number, memory_free_bytes: number, kernel: string, criu: string, version: string,
- *	history?: LoadHistory}} ClusterNode
+ *	gpus?: {model: string}[], gpus_free?: number | null, history?: LoadHistory}} ClusterNode
  *
  * @typedef {{job: string, name: string, command: string, user: string, home: number, node: number,
- *	cpu_usec: number, moves: number, started: number, parent?: string | null}} AnyJob
+ *	cpu_usec: number, moves: number, started: number, parent?: string | null, task_of?: string | null,
+ *	part_of?: string | null}} AnyJob
  *
  * @typedef {AnyJob & {pid: number, start_node: number, state: string, lock: boolean, frozen: boolean, cwd: string,
  *	used: number, demand: number, processes: number, rss_bytes: number, memory_total_bytes: number,
@@ -18,7 +19,8 @@
  *	ports: {host_port: number, port: number, protocol: string}[], spread: boolean, children: number,
  *	priority: number | null, cpus: number | null, after: string[], submitted: number | null, tries: number | null,
  *	memory_declared_bytes: number | null, time_limit_s: number | null,
- *	saved: number | null, save_problem: string | null}} Job
+ *	saved: number | null, save_problem: string | null, why: string | null, gpus: number, nodes: number,
+ *	index: number | null, tasks: {count: number, running: number, waiting: number, failed: number} | null}} Job
  *
  * @typedef {AnyJob & {exit_status: number, signal: number | null, lost: boolean, timed_out: boolean,
  *	problem: string | null, max_rss_bytes: number | null, ended: number}} EndedJob
@@ -45,6 +47,7 @@
  * @property {{moves: Move[], missing: Missing[]}} moves
  * @property {{moves: Move[], missing: Missing[]}} way
  * @property {Explanation} explain
+ * @property {{file: string, skipped_bytes: number, text: string}} logs
  * @property {{problems: Finding[], hints: Finding[]}} check
  * @property {Transfer} migrate
  * @property {Transfer & {file: string}} checkpoint

@@ -158,6 +158,20 @@ user_limit_covers_swap() {
 	configure 1
 }
 
+binding() {
+	local id
+	configure 1 '[queue]\nbinding = yes'
+	as_alice 1 'mosix-run -q -h -m 100 sweeps 50 1; exit'
+	assert_match "$(assert_status 137 as_alice 1 'mosix-run -q -h -m 100 sweeps 150 1; exit' 2>&1)" 'no more than its -m'
+	id=$(as_alice 1 'mosix-run -q -d -n vm2 --cpus 1 -m 100 -o /dev/null sleep 1000')
+	wait_for 100 as_alice 1 "mosixctl migrate -q $id vm1"
+	wait_for 20 has_limits "$id" "100000 100000 104857600 0"
+	on 1 systemctl restart mosixd
+	configure 1
+	wait_for 20 has_limits "$id" "max 100000 max max"
+}
+has_limits() { [ "$(on 1 sh -c "cd $jobs_group/$1.*; cat cpu.max memory.max memory.swap.max" | xargs)" = "$2" ]; }
+
 # A release before 0.8.0 has left the limit on swap open.
 older_job_keeps_swap() {
 	local id

@@ -23,8 +23,16 @@ const figure = (name, title, value, format = String) =>
 const percent = value => `${number(value)} %`;
 
 /** @param {Job} job */
+const tasksOf = ({tasks}) => tasks && `${tasks.running ? 'running' : 'waiting'} array: ${tasks.running} running, ` +
+	`${tasks.waiting} waiting${tasks.failed ? `, ${tasks.failed} failed` : ''}`;
+
+/** @type {Record<string, string | undefined>} */
+const CAUSES = {after: 'other jobs', cpus: 'CPUs', memory: 'memory', gpus: 'GPUs', turn: 'its turn', nodes: 'a node',
+	user: 'its user', tasks: 'its running tasks'};
+
+/** @param {Job} job */
 export const stateOf = job =>
-	[job.state, job.frozen && job.state !== 'frozen' && 'frozen', job.lock && 'locked'].filter(Boolean).join(', ');
+	[tasksOf(job) ?? job.state, job.frozen && job.state !== 'frozen' && 'frozen', job.lock && 'locked'].filter(Boolean).join(', ');
 
 /** @param {EndedJob} job */
 export function resultOf(job) {
@@ -54,6 +62,7 @@ const LAST = [
 export const JOB_FIELDS = [
 	...FIRST,
 	words('state', 'State', stateOf),
+	words('why', 'Waits for', job => CAUSES[job.why ?? ''] ?? job.why),
 	words('start', 'First node', job => nodeName(job.start_node)),
 	figure('pid', 'PID', job => job.pid || null),
 	figure('pcpu', 'CPU', job => job.used / 10, percent),
@@ -71,6 +80,9 @@ export const JOB_FIELDS = [
 	figure('children', 'Children', job => job.spread ? job.children : null),
 	figure('priority', 'Priority', job => job.priority),
 	figure('cpus', 'CPUs wanted', job => job.cpus),
+	figure('gpus', 'GPUs wanted', job => job.gpus || null),
+	figure('nodes', 'Nodes wanted', job => job.nodes > 1 ? job.nodes : null),
+	figure('index', 'Index', job => job.index),
 	figure('declared', 'Memory wanted', job => job.memory_declared_bytes, bytes),
 	figure('limit', 'Time limit', job => job.time_limit_s, duration),
 	figure('tries', 'Tries', job => job.tries),

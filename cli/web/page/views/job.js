@@ -7,7 +7,7 @@ import {checkpoint, control, kill, move, setPriority} from '../actions.js';
 import {feeds, findJob, jobs} from '../cluster.js';
 import {h} from '../dom.js';
 import {Feed} from '../feed.js';
-import {withFullStop} from '../format.js';
+import {bytes, withFullStop} from '../format.js';
 import {explanation} from './explanation.js';
 import {ENDED_FIELDS, JOB_FIELDS, resultOf, stateOf} from './fields.js';
 import {card, empty, feedBanner, jobLink, moveList, pill} from './parts.js';
@@ -21,6 +21,7 @@ const follow = job => ({
 	stage: '',
 	way: new Feed('way', 10000, {job}),
 	explain: new Feed('explain', 10000, {job}),
+	logs: new Feed('logs', 3000, {job}),
 	ended: new Feed('ended', Infinity),
 });
 let followed = follow('');
@@ -33,7 +34,7 @@ function feedsOf(id) {
 	if (followed.job !== id)
 		followed = follow(id);
 	if (followed.stage !== stage)
-		for (const feed of [followed.way, followed.explain, followed.ended])
+		for (const feed of [followed.way, followed.explain, followed.logs, followed.ended])
 			feed.refresh();
 	followed.stage = stage;
 	return followed;
@@ -60,9 +61,12 @@ const facts = (job, fields) => card('Facts', h('dl', {},
 
 /** @param {Job} job */
 function family(job) {
-	const relatives = jobs().filter(other => other.parent === job.job || other.job === job.parent);
+	/** @param {Job} member */
+	const rootOf = member => member.parent ?? member.part_of ?? member.task_of;
+	const relatives = jobs().filter(other => rootOf(other) === job.job || other.job === rootOf(job));
+	const members = job.tasks ? 'Running tasks' : 'Children';
 
-	return relatives.length > 0 && card(job.parent ? 'Root' : 'Children', h('p', {class: 'buttons'},
+	return relatives.length > 0 && card(rootOf(job) ? 'Root' : members, h('p', {class: 'buttons'},
 		relatives.slice(0, RELATIVES_LISTED).map(other => jobLink(other.job, `${other.name} ${other.job}`))));
 }
 
@@ -84,9 +88,20 @@ function wayCard(job, feed) {
 		feedBanner('moves', feed), job && way && timeLine(job, moves), moves.length > 0 && moveList(moves, false));
 }
 
+/** @param {Feed<'logs'>} feed */
+function output(feed) {
+	const end = feed.read();
+
+	if (feed.problem || !end)
+		return feed.problem && card('Output', h('p', {}, withFullStop(feed.problem)));
+	return card('Output',
+		h('p', {}, end.file, end.skipped_bytes > 0 && `, without its first ${bytes(end.skipped_bytes)}`),
+		h('div', {class: 'output', tabindex: 0}, h('pre', {}, end.text)));
+}
+
 /** @param {string} id */
 export function jobView(id) {
-	const {way, explain, ended: endedJobs} = feedsOf(id);
+	const {way, explain, logs, ended: endedJobs} = feedsOf(id);
 	const live = findJob(id);
 	const ended = live || !feeds.jobs.read() ? undefined : endedJobs.read()?.jobs.find(({job}) => job === id);
 	const job = live ?? ended, isWaiting = live?.state === 'waiting';
@@ -104,5 +119,6 @@ export function jobView(id) {
 			h('div', {}, isWaiting ? reasons(live, explain) : wayCard(job, way), live && family(live)),
 			h('div', {}, live && !isWaiting && reasons(live, explain),
 				live && facts(live, JOB_FIELDS), ended && facts(ended, ENDED_FIELDS))),
+		!isWaiting && !live?.pid && output(logs),
 	];
 }

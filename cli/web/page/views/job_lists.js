@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The three tables of jobs: those on nodes, those in the queue, and those that have ended.
 
+/** @import {Job} from '../types.js' */
+import {control, kill, setPriority} from '../actions.js';
 import {feeds, jobs, jobsOn, nodes, startedJobs, unlistedCount} from '../cluster.js';
 import {h} from '../dom.js';
 import {count} from '../format.js';
@@ -11,9 +13,18 @@ import {banner, feedBanner} from './parts.js';
 /** A narrow window starts with few columns. @param {string} always @param {string} more */
 const columns = (always, more) => innerWidth < 720 ? always : `${always},${more}`;
 
-const started = new JobTable(JOB_FIELDS, columns('job,name,node,state', 'user,pcpu,rss,elapsed,cpu,moves,command'), 'job');
+/** @param {Job[]} chosen */
+const actions = chosen => [
+	h('button', {onclick: () => control('freeze', ...chosen)}, 'Freeze'),
+	h('button', {onclick: () => control('continue', ...chosen)}, 'Continue'),
+	chosen.every(job => job.priority !== null) && h('button', {onclick: () => setPriority(...chosen)}, 'Priority…'),
+	h('button', {class: 'bad', onclick: () => kill(...chosen)}, 'Kill…'),
+];
+
+const started = new JobTable(JOB_FIELDS,
+	columns('job,name,node,state', 'user,pcpu,rss,elapsed,cpu,moves,command'), 'job', actions);
 const queued = new JobTable(JOB_FIELDS,
-	columns('job,name,state,priority', 'user,cpus,declared,submitted,after,command'), '-priority');
+	columns('job,name,state,priority', 'why,user,cpus,declared,submitted,after,command'), '-priority', actions);
 const ended = new JobTable(ENDED_FIELDS, columns('job,name,state,ended', 'user,node,ran,peak,cpu,moves,command'), '-ended');
 
 function deadHomesBanner() {

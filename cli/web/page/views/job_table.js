@@ -25,11 +25,16 @@ export class JobTable {
 	#sortedBy;
 	#direction;
 	#page = 0;
-	/** The roots whose children are hidden. @type {Set<string>} */
-	#folded = new Set();
+	#actions;
+	/** The roots that the user has folded or unfolded. @type {Set<string>} */
+	#toggled = new Set();
+	/** @type {Set<string>} */
+	#chosen = new Set();
 
-	/** @param {Field<T>[]} fields @param {string} shown as for ps -o @param {string} sort as for ps -s */
-	constructor(fields, shown, sort) {
+	/** @param {Field<T>[]} fields @param {string} shown as for ps -o @param {string} sort as for ps -s
+	 * @param {(chosen: T[]) => Child[]} [actions] makes the buttons for chosen jobs */
+	constructor(fields, shown, sort, actions) {
+		this.#actions = actions;
 		this.#fields = fields;
 		this.#shown = new Set(shown.split(','));
 		this.#sortedBy = fields.find(field => field.name === sort.replace('-', '')) ?? fields[0];
@@ -56,14 +61,36 @@ export class JobTable {
 		}).map(({job}) => job);
 	}
 
-	/** As in ps --tree, a family takes the place of its first member. @param {T[]} jobs */
+	/** As in ps --tree, a family takes the place of its first member. Tasks and parts begin folded. @param {T[]} jobs */
 	#rows(jobs) {
 		const byId = new Map(jobs.map(job => [job.job, job]));
+		/** @param {T} job @returns {T} */
+		const rootOf = job => {
+			const above = byId.get(job.parent ?? job.part_of ?? job.task_of ?? '');
 
-		return [...Map.groupBy(this.#sorted(jobs), job => byId.get(job.parent ?? '') ?? job)].flatMap(([root, members]) => [
-			{job: root, kind: members.length > 1 ? 'root' : ''},
-			...members.filter(job => job !== root && !this.#folded.has(root.job)).map(job => ({job, kind: 'child'})),
-		]);
+			return above ? rootOf(above) : job;
+		};
+
+		return [...Map.groupBy(this.#sorted(jobs), rootOf)].flatMap(([root, members]) => {
+			const isOpen = members.some(job => job.parent) !== this.#toggled.has(root.job);
+
+			return [
+				{job: root, kind: members.length > 1 ? 'root' : '', isOpen},
+				...members.filter(job => job !== root && isOpen).map(job => ({job, kind: 'child', isOpen})),
+			];
+		});
+	}
+
+	/** @param {string} label @param {T[]} jobs */
+	#checkbox(label, jobs) {
+		const checked = jobs.every(job => this.#chosen.has(job.job));
+		const onchange = () => {
+			for (const {job} of jobs)
+				this.#chosen[checked ? 'delete' : 'add'](job);
+			redraw();
+		};
+
+		return h('input', {type: 'checkbox', 'aria-label': label, checked, onchange});
 	}
 
 	/** @param {number} page */
@@ -91,16 +118,16 @@ export class JobTable {
 		}, h('button', {class: 'plain', title: field.name, onclick}, field.title));
 	}
 
-	/** @param {Field<T>} field @param {T} job @param {string} kind */
-	#cell(field, job, kind) {
+	/** @param {Field<T>} field @param {{job: T, kind: string, isOpen: boolean}} row */
+	#cell(field, {job, kind, isOpen}) {
 		const key = field.name, text = field.text(job);
 
 		if (key === 'job')
 			return h('td', {key, class: kind}, jobLink(job.job), kind === 'root' && h('button', {
 				class: 'plain fold',
 				'aria-label': `Children of ${job.job}`,
-				'aria-expanded': String(!this.#folded.has(job.job)),
-				onclick: () => toggle(this.#folded, job.job),
+				'aria-expanded': String(isOpen),
+				onclick: () => toggle(this.#toggled, job.job),
 			}));
 		if (field.isFigure)
 			return h('td', {key, class: 'right'}, text);
@@ -137,15 +164,23 @@ export class JobTable {
 		const matches = jobs.filter(job => matchers.every(matcher => matcher(job)));
 		const rows = this.#rows(matches), pages = Math.ceil(rows.length / PAGE_ROWS);
 		const fields = this.#fields.filter(field => this.#shown.has(field.name));
+		// A job that the filter hides is safe from the buttons.
+		const listed = rows.map(row => row.job), chosen = listed.filter(job => this.#chosen.has(job.job));
 
 		this.#page = Math.max(0, Math.min(this.#page, pages - 1));
 		return [
 			this.#tools(filter, `${filter && `${number(matches.length)} of `}${count(jobs.length, 'job')}`, pages),
+			chosen.length > 0 && h('div', {class: 'tools'},
+				h('p', {}, `${count(chosen.length, 'job')} chosen`), h('div', {class: 'buttons'}, this.#actions?.(chosen))),
 			h('div', {class: 'card table'},
 				rows.length > 0 && h('table', {},
-					h('thead', {}, h('tr', {}, fields.map(field => this.#heading(field)))),
-					h('tbody', {}, rows.slice(this.#page * PAGE_ROWS, (this.#page + 1) * PAGE_ROWS).map(({job, kind}) =>
-						h('tr', {key: job.job}, fields.map(field => this.#cell(field, job, kind)))))),
+					h('thead', {}, h('tr', {},
+						this.#actions && h('th', {key: 'choice'}, this.#checkbox('Choose all', listed)),
+						fields.map(field => this.#heading(field)))),
+					h('tbody', {}, rows.slice(this.#page * PAGE_ROWS, (this.#page + 1) * PAGE_ROWS).map(row =>
+						h('tr', {key: row.job.job},
+							this.#actions && h('td', {key: 'choice'}, this.#checkbox(`Choose ${row.job.job}`, [row.job])),
+							fields.map(field => this.#cell(field, row)))))),
 				!rows.length && (jobs.length ? empty('No job matches the filter.') : empty(...ifEmpty))),
 		];
 	}

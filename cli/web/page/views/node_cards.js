@@ -75,6 +75,14 @@ const sparklines = cached((/** @type {ClusterNode[]} */ all) => new Map(all.map(
 	[node, history && areaChart(history.runnable, history.step_ms, cpus_usable)])));
 
 /** @param {ClusterNode} node */
+function gpuMeter({gpus = [], gpus_free}) {
+	const models = [...new Set(gpus.map(gpu => gpu.model))].join(', ');
+	const held = gpus.length - (gpus_free ?? gpus.length);
+
+	return gpus.length > 0 && meter('GPUs', `${gpus_free === null ? '' : `${held} of `}${gpus.length} ${models}`, held, gpus.length, 'busy');
+}
+
+/** @param {ClusterNode} node */
 function figures(node) {
 	const used = usedBytes(node), total = node.memory_usable_bytes;
 
@@ -84,7 +92,8 @@ function figures(node) {
 		h('div', {class: 'spark busy'}, sparklines(feeds.history.read()?.nodes ?? []).get(node.node)),
 		meter('Load', `${number(node.runnable / 1000)} on ${count(node.cpus_usable / 1000, 'CPU')}`,
 			node.runnable, node.cpus_usable, node.runnable > 1.5 * node.cpus_usable ? 'warn' : 'busy'),
-		meter('Memory', `${bytes(used)} of ${bytes(total)}`, used, total, used > 0.9 * total ? 'warn' : 'memory'));
+		meter('Memory', `${bytes(used)} of ${bytes(total)}`, used, total, used > 0.9 * total ? 'warn' : 'memory'),
+		gpuMeter(node));
 }
 
 /** @param {ClusterNode} node @param {number} chipsMax */
