@@ -104,7 +104,7 @@ Options end at _PROGRAM_.
 
 *-o*, *--output* _FILE_
 	With *--detach*: truncate _FILE_, and write the job's standard output and standard error to
-	it. _FILE_ has no placeholders such as Slurm's *%j*.
+	it. With *--array*, _FILE_ needs *%a* for the task's index; it has no other placeholders.
 
 *-q*, *--queue*
 	Wait until a node has the job's CPUs and memory free, and run there (see THE QUEUE). Excludes
@@ -113,7 +113,22 @@ Options end at _PROGRAM_.
 *--cpus* _N_
 	With *--queue*: wait for _N_ free CPUs on one node (default 1). The option also sets
 	*OMP_NUM_THREADS* to _N_, unless that is set or the job has *--spread*. OpenMP, most BLAS
-	libraries and *nproc*(1) then follow it.
+	libraries and *nproc*(1) then follow it. The job can use more, unless its node has *binding* in
+	*mosixd.conf*(5).
+
+*--gpus* [_MODEL_:]_N_
+	With *--queue*: wait for _N_ free cards of NVIDIA or AMD on one node. The job gets exactly these
+	devices, and that node's driver libraries. _MODEL_ is any part of the name that *mosixctl nodes -l*
+	shows, in whole words, like *a100* or *rtx3090*. Implies *--resident*. No real card has been
+	tried yet.
+
+*--nodes* _N_
+	With *--queue*: wait until _N_ nodes each have the job's CPUs, memory and GPUs (see SEVERAL
+	NODES). Implies *--resident*, and excludes *--node* and *--home*.
+
+*--array* _INDEXES_[*%*_N_]
+	Run the command once for each index, at most _N_ at a time (see ARRAYS). _INDEXES_ is a list
+	like *1-100*, *1,5,9* or *0-90:10*. Implies *--queue* and *--detach*.
 
 *--priority* _N_
 	With *--queue*: set the priority, from -100 to 100 (default 0).
@@ -122,6 +137,9 @@ Options end at _PROGRAM_.
 	With *--queue*: wait until these jobs of the same home have ended with status 0. If one
 	fails, this job ends with status 125 without having run. White space separates jobs too. The
 	option can be repeated, for up to 1000 jobs.
+
+*--after-any* _JOB_[,_JOB_...]
+	Like *--after*, but these jobs may end in any way.
 
 *--retry* _N_
 	With *--queue* and *--detach*: if the job fails or is lost, start it again, up to _N_ times
@@ -147,7 +165,7 @@ Options end at _PROGRAM_.
 *--on-end* _COMMAND_
 	Run _COMMAND_ with *sh -c* when the job has ended, is lost, or is killed while it waits;
 	with *--retry*, after the last try. It runs once, as a detached job at home, with the job's
-	user, groups, directory, umask and limits. Like any job, it cannot reach the cluster, and
+	user, groups, directory, umask and limits. As in any job,
 	its set-ID programs gain no rights, which some *sendmail* programs need. It cannot signal
 	other programs, and fails if the directory is gone. Its output is appended to the job's
 	output file, if there is one. *mosixctl ps --ended* shows its status.
@@ -346,6 +364,40 @@ with a lower priority: that one is saved to disk, and goes on when there is room
 negative priority also yields to other users. A positive priority goes before other users only if
 root has set it.
 
+Any job can run *mosixctl* and start detached jobs, on whichever node it is. The new jobs have the same
+home, and do not end with it. Only a job with *--spread* can also start jobs without *--detach*. A job
+does not move while such a command runs.
+
+## Arrays
+
+```
+a=$(mosix-run --array 1-1000%20 sh -c './fit sample-$MOSIX_INDEX')
+mosix-run -q -d --after "$a" ./summarize
+```
+
+An array has one job number, and one line in *mosixctl ps*. It ends when all its _tasks_ have ended:
+with status 0, or else with that of the first one that failed. *--after* and *--on-end* concern the
+whole array, and all other options each task. A task writes to mosix-_ARRAY_\__INDEX_.out.
+
+*mosixctl kill*, *freeze*, *continue*, *park* and *priority* act on all tasks; a signal other than
+HUP, INT, QUIT, KILL, TERM and those of job control reaches only the running ones. To *mosixctl*,
+_ARRAY_\__INDEX_ names one task, like *1.17_5*. A task is also a job, whose number follows that of the
+array.
+
+An array has at most 200,000 tasks, with indexes up to 4,000,000 in at most 1,000 ranges.
+
+## Several nodes
+
+```
+mosix-run -q --nodes 3 --cpus 8 mpirun ./a.out
+```
+
+The program starts on one of the nodes, once the job has them all. On each other node the job has a
+_part_, in which *mosix-rsh*(1) runs commands; Open MPI and MPICH do so by themselves. If a part ends
+or its node dies, the whole job is lost.
+
+The job takes its nodes one by one, and these stand idle until it has the last.
+
 # DESCRIPTORS
 
 The job gets _/dev/null_ for a standard descriptor that is closed or refers to _/dev/null_, and its
@@ -523,6 +575,15 @@ if that status was 0 or a signal killed it.
 
 *MOSIX_JOB*, *MOSIX_CPUS*, *MOSIX_MEMORY_MIB*
 	Set in a job of the queue to its number, its CPUs and, with *-m*, its memory.
+
+*MOSIX_ARRAY*, *MOSIX_INDEX*
+	Set in a task to the number of its array, and to its index.
+
+*MOSIX_RESTARTS*
+	Set from the second try of a job on, to the number of earlier tries.
+
+*MOSIX_NODE_FILE*
+	Set in a job with *--nodes* to a file that names its node for each of its CPUs.
 
 *MOSIX_REPLICA*
 	Set in each replica to its number, from 1 to _N_. A replacement gets the same number.

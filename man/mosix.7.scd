@@ -299,8 +299,8 @@ WHAT A JOB SEES lists further calls that fail.
 [[ *If the job*
 :< *Then*
 |  Uses a GPU or another device
-:  The job's _/dev_ lacks it. Use *-h*: the job then sees home's _/dev_, and can use the devices
-   that its user may open. It keeps its own terminals, and cannot be saved while it
+:  The job's _/dev_ lacks it. Use *mosix-run --gpus*, or *-h*: the job then sees home's _/dev_,
+   and can use the devices that its user may open. It keeps its own terminals, and cannot be saved while it
    uses such a device.
 |  Needs an instruction that its node lacks
 :  If it dies of SIGILL or exits with 132 there, its user is told which; see "Where a job starts".

@@ -13,7 +13,8 @@ mosixctl - inspect and control the jobs and nodes of a MOSIX cluster
 *mosixctl* asks the daemon of this node (*mosixd*(8)), which contacts other nodes as needed. Users
 see and control their own jobs, and root all jobs.
 
-_JOB_ is a job's number, such as *1.17*, and works on any node. _PID_ is a process on this node: the
+_JOB_ is a job's number, such as *1.17*, and works on any node. *1.17_5* is the task with index 5
+of that array. _PID_ is a process on this node: the
 job's *mosix-run*(1) or, if the job runs here, any of its processes. _NODE_ is a number, name or
 address.
 
@@ -85,7 +86,9 @@ filter the list of *ps*.
 *ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_] [_PID_|_JOB_...]
 	List the jobs whose home is this node and the jobs that run on it. Only their home lists
 	waiting and parked jobs, which have no node; the waiting ones come last. With arguments,
-	list only those jobs, and fail if one is missing. *-o* selects from these fields:
+	list only those jobs, and fail if one is missing. An array, or a job with *--nodes*, is one row
+	that sums its running tasks or parts; they get their own rows with *--tree*, or if you name it.
+	*-o* selects from these fields:
 
 |[ *job*, *name*, *user*, *command*, *state*
 :< number, name, owner, command line, state
@@ -110,6 +113,10 @@ filter the list of *ps*.
 :  a child job's parent; a parent job's number of living children
 |  *priority*, *cpus*, *after*
 :  these options of a job with *--queue*; *after* shows the first four jobs
+|  *gpus*, *index*
+:  the GPUs of such a job on each node; the index of a task
+|  *why*
+:  what it waits for, in one word: see _reason_ of *explain* under JSON
 |  *submitted*, *tries*
 :  when such a job was queued; how often it has started
 |  *declared*, *limit*
@@ -183,9 +190,10 @@ filter the list of *ps*.
 	Show the job, the processes and the files that _FILE_ holds. If it is damaged or another
 	user's, the command may show only its unchecked header, and exits with status 1.
 
-*logs* [*-f*] _PID_|_JOB_
+*logs* [*-fj*] _PID_|_JOB_
 	Print the output file of a detached job, also for a week after its end, and on any node.
-	The command reads the file with the rights of the job's user.
+	The command reads the file with the rights of the job's user. *--json* prints _file_, its last
+	64 KiB as _text_, and _skipped_bytes_.
 
 *wait* [*-jq*] _PID_|_JOB_...
 	Wait for the jobs to end, even across a restart of *mosixd*, and exit with the status of the
@@ -570,6 +578,13 @@ _node_, _uid_, _user_, _jobs_, _cpus_ and _memory_bytes_.
 :  the job's *--memory* and *--time-limit*, or null
 |  *cpus*, *priority*, *retries*, *after*
 :  the options of a job with *--queue*; otherwise null, and an empty array
+|  *gpus*, *nodes*, *why*, *index*
+:  as in the table of *ps*, and the job's number of nodes; the last two may be null
+|  *task_of*, *part_of*
+:  the array of a task, and the job of a part; or null
+|  *tasks*
+:  null, or for an array an object with _count_, _running_, _waiting_, _ended_ and _failed_; an array's
+   _state_ is waiting until it ends
 |  *submitted*, *tries*, *saved*, *save_problem*
 :  as in the table of *ps*, which calls the last one *unsaved*; or null
 |  *lock*, *frozen*, *spread*
@@ -665,7 +680,7 @@ is the one that would be made now, and the others are past decisions:
 printed by *ps --ended*.
 
 For a waiting or parked job, *explain* adds an object _waiting_. It has _reason_ (after, cpus,
-memory, turn, nodes or user), an array _messages_, _ahead_ (the number of jobs of the same user and
+memory, gpus, turn, nodes, user or tasks), an array _messages_, _ahead_ (the number of jobs of the same user and
 home that go first) and an array _jobs_ (those that it waits for, or the first ones ahead).
 
 *lock*, *unlock*, *freeze*, *park*, *continue* and *priority* print an array _jobs_ of objects with

@@ -397,7 +397,7 @@ int turns_watch(struct mosixd *d, struct waiting_job *w)
 
 void turns_accept(struct mosixd *d, struct waiting_job *w)
 {
-	has_users = true;
+	has_users |= !w->record->array_job;
 	step(d, w, LIFE_ON_ACCEPTED);
 }
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks mosix-run --array and --after-any, and the jobs that other jobs submit.
 # everyday: an array runs each task once and is one job to its user; any job can submit jobs
+# campaign: a power cut of the home of an array
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 lab_need 2
@@ -39,6 +40,7 @@ limit_and_kill() {
 	local array
 	array=$(here mosix-run --array 1-100000%1 -o /dev/null sh -c 'echo $MOSIX_INDEX >>ran; exec sleep 1000')
 	wait_for 20 has_lines ran 1
+	assert_match "$(fails here mosixctl logs "$array" 2>&1)" "like ${array}_1"
 	explains "$array" 'array of 100000 tasks.*At most 1 of them'
 	assert_match "$(here mosixctl ps -o job,state | tail -n +2)" "^$array +array: 1 running, 99999 waiting\$"
 	here mosixctl kill "$(task "$array" 2)" "${array}_1"
@@ -82,6 +84,21 @@ crashes() {
 	assert_eq "$(here sort -n ran)" "$(seq 60)"
 }
 step "kill -9 of home's mosixd loses no task, and repeats none" crashes
+
+# The running tasks may fail for lack of their files, and then run again.
+power_cut() {
+	local array
+	array=$(here mosix-run --array 1-30%2 --on n2 --retry 1 -o /dev/null sh -c 'echo $MOSIX_INDEX >>/mfs/n2/tmp/array.ran; sleep 0.1')
+	on_exit 'lab sh n2 rm -f /tmp/array.ran'
+	wait_for 60 lab sh n2 grep -qx 10 /tmp/array.ran
+	lab kill n1
+	lab start n1
+	wait_for 60 here mosixctl status
+	ends_with 0 "$array"
+	assert_eq "$(lab sh n2 sort -nu /tmp/array.ran)" "$(seq 30)"
+	assert_between "$(lab sh n2 grep -c '' /tmp/array.ran)" 30 32 "runs"
+}
+! campaign || step "an array goes on after a power cut of its home" power_cut
 
 refusals() {
 	assert_match "$(fails here mosix-run --array 1-300000 true 2>&1)" 'at most 200000 tasks'

@@ -10,6 +10,7 @@ unit_tests += {
   'cli_node_list': [[], [dep_cli]],
   'cli_past_time': [[], [dep_ctl]],
   'cli_screen': [[], [dep_ctl]],
+  'cli_task_list': [[], [dep_cli, dep_policy]],
   'cli_setup': [[], [dep_ctl]],
   'cli_user_fd': [[], [dep_deputy]],
 }
