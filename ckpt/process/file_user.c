@@ -47,10 +47,3 @@ int file_user_become_root(void)
 	setfsgid(0);
 	return syscall(SYS_setgroups, 0, NULL) < 0 ? -errno : 0;
 }
-
-int capabilities_call(long call, struct capabilities *c)
-{
-	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-
-	return syscall(call, &header, c->sets) < 0 ? -errno : 0;
-}

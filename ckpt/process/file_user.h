@@ -8,7 +8,8 @@
 
 #include <stddef.h>
 #include <sys/types.h>
-#include <linux/capability.h>
+
+#include "common/rights/capabilities.h"
 
 struct file_user {
 	uid_t uid;
@@ -20,12 +21,5 @@ struct file_user {
 /* Both return 0 or a negative errno. Call the second even if the first has failed. */
 int file_user_become(const struct file_user *user);
 int file_user_become_root(void);
-
-struct capabilities {
-	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
-};
-
-/* @call is SYS_capget or SYS_capset. Returns 0 or a negative errno, and leaves errno set. */
-int capabilities_call(long call, struct capabilities *c);
 
 #endif

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/rights/capabilities.h"
 #include "common/rights/reserved_ids.h"
 
 struct identity {
@@ -35,27 +36,11 @@ static int drop_bounding_set(uint64_t keep)
 	return 0;
 }
 
-/* Root may lack some of them, as in a container. */
-static int keep_capabilities(uint64_t keep)
-{
-	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
-
-	if (syscall(SYS_capget, &header, sets) < 0)
-		return -errno;
-	for (size_t i = 0; i < _LINUX_CAPABILITY_U32S_3; i++) {
-		const uint32_t kept = sets[i].permitted & (uint32_t)(keep >> 32 * i);
-
-		sets[i] = (struct __user_cap_data_struct){.effective = kept, .permitted = kept};
-	}
-	return syscall(SYS_capset, &header, sets) < 0 ? -errno : 0;
-}
-
 int confine_capabilities(uint64_t keep)
 {
 	const int r = drop_bounding_set(keep);
 
-	return r < 0 ? r : keep_capabilities(keep);
+	return r < 0 ? r : capabilities_keep(keep);
 }
 
 /* getpwnam() could wait for a server that does not answer. */
@@ -87,7 +72,7 @@ static int become(const struct identity *who, uint64_t keep, enum call_filter ca
 	    syscall(SYS_setresgid, who->gid, who->gid, who->gid) < 0 ||
 	    syscall(SYS_setresuid, who->real, who->effective, who->real) < 0)
 		return -errno;
-	r = keep_capabilities(keep);
+	r = capabilities_keep(keep);
 	if (r < 0)
 		return r;
 	/* Other processes of that user must not read this one's keys. */

@@ -15,19 +15,19 @@
 #include <unistd.h>
 #include <linux/capability.h>
 
+#include "common/rights/capabilities.h"
 #include "common/rights/reserved_ids.h"
 
 int namespace_owner_enter(const struct namespace_owner *o, struct former_self *ret)
 {
 	const uid_t owner = owner_uid_of(o->user);
-	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-	struct __user_cap_data_struct rights[_LINUX_CAPABILITY_U32S_3];
+	struct capabilities rights;
 	struct rlimit limit;
 
 	*ret = (struct former_self){.dumpable = prctl(PR_GET_DUMPABLE), .parent = getppid()};
 	if (!owner)
 		return 0;
-	if (syscall(SYS_capget, &header, rights) < 0 || getrlimit(RLIMIT_NPROC, &limit) < 0 ||
+	if (capabilities_call(SYS_capget, &rights) < 0 || getrlimit(RLIMIT_NPROC, &limit) < 0 ||
 	    prctl(PR_GET_PDEATHSIG, &ret->death_signal) < 0 ||
 	    syscall(SYS_setresuid, owner, owner, 0) < 0)
 		return -errno;
@@ -35,7 +35,7 @@ int namespace_owner_enter(const struct namespace_owner *o, struct former_self *r
 	ret->processes = limit;
 	setfsuid(0);
 	limit.rlim_cur = o->max_processes ? MIN(o->max_processes, limit.rlim_max) : limit.rlim_max;
-	if (syscall(SYS_capset, &header, rights) == 0 && setrlimit(RLIMIT_NPROC, &limit) == 0)
+	if (capabilities_call(SYS_capset, &rights) == 0 && setrlimit(RLIMIT_NPROC, &limit) == 0)
 		return 0;
 	namespace_owner_leave(ret);
 	return -errno;

@@ -28,6 +28,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/hash.h"
+#include "common/rights/capabilities.h"
 #include "common/rights/confine.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
@@ -271,10 +272,7 @@ static struct program_history *open_history(uid_t uid)
 
 static bool keep_capabilities(uint32_t set)
 {
-	struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};
-	const struct __user_cap_data_struct data[2] = {{.effective = set, .permitted = set}};
-
-	return syscall(SYS_capset, &head, data) == 0 && prctl(PR_SET_DUMPABLE, 0) == 0;
+	return capabilities_keep(set) == 0 && prctl(PR_SET_DUMPABLE, 0) == 0;
 }
 
 /*
