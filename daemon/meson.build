@@ -11,7 +11,8 @@ lib_journal_gen = static_library('journal-gen', gen_journal,
 )
 
 dep_systemd = dependency('libsystemd', required: get_option('systemd')).as_system()
-daemon_args = ['-DLIBEXECDIR="@0@"'.format(libexecdir)]
+daemon_args = ['-DLIBEXECDIR="@0@"'.format(libexecdir),
+  '-DBINDIR="@0@"'.format(get_option('prefix') / get_option('bindir'))]
 if dep_systemd.found()
   daemon_args += '-DHAVE_SYSTEMD'
 endif
@@ -91,6 +92,7 @@ lib_daemon = static_library('daemon',
   'copies/home_messages.c',
   'copies/mfs_notices.c',
   'copies/need.c',
+  'copies/mount_news.c',
   'copies/own_nfs.c',
   'copies/restart.c',
   'copies/scratch.c',
@@ -186,6 +188,7 @@ lib_daemon = static_library('daemon',
   'memory/subscriptions.c',
   'queue/arrays.c',
   'queue/asking.c',
+  'queue/binding.c',
   'queue/commands.c',
   'queue/cpu_choice.c',
   'queue/dependencies.c',
