@@ -6,6 +6,7 @@ man_pages = [
   'mosix-rsh.1',
   'mosix-run.1',
   'mosix-sim.1',
+  'mosix-slurm.1',
   'mosix.7',
   'mosix-checkpoints.7',
   'mosix-consistency.7',

@@ -37,6 +37,7 @@ fuzz_targets = {
   'resolver': [[], [dep_common]],
   'rsh': [[], [dep_rsh]],
   'saved_sessions': [[], [dep_mfs_srv]],
+  'sbatch': [['../../cli/slurm/directives.c', '../../cli/slurm/values.c'], [dep_cli]],
   'session': [[], [dep_daemon]],
   'shared_file': [[], [dep_ckpt_worker]],
   'shell_line': [['../../cli/batch/shell_line.c'], [dep_common]],

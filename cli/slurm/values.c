@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads and writes values in Slurm's notation; see values.h. */
+#include "cli/slurm/values.h"
+
+#include <signal.h>
+#include <strings.h>
+#include <sys/param.h>
+
+#include "cli/base/queue_options.h"
+#include "common/array.h"
+#include "common/number.h"
+
+#define HOST_BYTES_MAX 255
+#define PADDING_MAX 10
+
+uint64_t id_take(const char **text)
+{
+	uint64_t id;
+
+	if (!number_take(text, 10, &id) || id < ID_HOMES || id / ID_HOMES > UINT32_MAX ||
+	    id % ID_HOMES == 0)
+		return 0;
+	return jobid_make((uint32_t)(id % ID_HOMES), (uint32_t)(id / ID_HOMES));
+}
+
+int64_t time_limit_parse(const char *text)
+{
+	const int64_t minutes = number_parse(text, 0, INT32_MAX / 60);
+	const double seconds = queue_clock_time_seconds(text);
+
+	if (minutes >= 0)
+		return minutes * 60;
+	if (!strcasecmp(text, "unlimited") || !strcasecmp(text, "infinite") ||
+	    !strcmp(text, "-1") || (*text == '0' && !text[strspn(text, "0:-")]))
+		return 0;
+	return seconds >= 1 && seconds <= INT32_MAX ? roundup((int64_t)seconds, 60) : -1;
+}
+
+/* Reads what follows "now". */
+static time_t relative_moment(const char *text, time_t now)
+{
+	static const struct {
+		const char *name;
+		time_t seconds;
+	} units[] = {
+		{"seconds", 1},  {"minutes", 60},   {"hours", 3600},
+		{"days", 86400}, {"weeks", 604800},
+	};
+	const char sign = *text++;
+	uint64_t n;
+
+	if (!sign)
+		return now;
+	if ((sign != '-' && sign != '+') || !number_take(&text, 10, &n) || n > INT32_MAX)
+		return -1;
+	for (size_t i = 0; i < ARRAY_SIZE(units); i++)
+		if (!strncasecmp(text, units[i].name, strlen(text)))
+			return MAX(0, now + (sign == '-' ? -1 : 1) * (time_t)n * units[i].seconds);
+	return -1;
+}
+
+time_t moment_parse(const char *text, time_t now)
+{
+	static const char *const forms[] = {
+		"%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d", "%m/%d/%y", "%m/%d",
+		"%H:%M:%S",          "%H:%M",          "today",    "midnight"};
+
+	if (!strncasecmp(text, "now", 3))
+		return relative_moment(text + 3, now);
+	for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
+		const char *rest;
+		struct tm tm;
+
+		localtime_r(&now, &tm);
+		tm.tm_hour = tm.tm_min = tm.tm_sec = 0;
+		tm.tm_isdst = -1;
+		rest = strptime(text, forms[i], &tm);
+		if (rest && !*rest)
+			return mktime(&tm);
+	}
+	return -1;
+}
+
+int signal_parse(const char *text)
+{
+	const int64_t n = number_parse(text, 1, SIGRTMAX);
+
+	if (n > 0)
+		return (int)n;
+	if (!strncasecmp(text, "SIG", 3))
+		text += 3;
+	for (int s = 1; s < SIGRTMIN; s++)
+		if (sigabbrev_np(s) && !strcasecmp(sigabbrev_np(s), text))
+			return s;
+	return 0;
+}
+
+/* Writes the hosts of the first element of @rest, each after the @len bytes in @name. */
+static bool write_element(FILE *f, char *name, size_t len, const char *rest, unsigned int *left)
+{
+	const size_t plain = strcspn(rest, "[], \n");
+	const char *close;
+
+	if (len + plain > HOST_BYTES_MAX)
+		return false;
+	memcpy(name + len, rest, plain);
+	len += plain;
+	rest += plain;
+	if (*rest != '[')
+		return *rest != ']' && (*left)-- && fprintf(f, "%.*s\n", (int)len, name) > 0;
+	close = strchr(rest, ']');
+	while (close && rest < close) {
+		const char *digits = ++rest;
+		uint64_t first, last;
+		int width;
+
+		if (!number_take(&rest, 10, &first) || (width = (int)(rest - digits)) > PADDING_MAX)
+			return false;
+		last = first;
+		if (*rest == '-' && (rest++, !number_take(&rest, 10, &last)))
+			return false;
+		if (last < first || last > UINT32_MAX || (*rest != ',' && rest != close))
+			return false;
+		for (uint64_t i = first; i <= last; i++) {
+			const int n =
+				snprintf(name + len, PADDING_MAX + 1, "%0*u", width, (uint32_t)i);
+
+			if (!write_element(f, name, len + (size_t)n, close + 1, left))
+				return false;
+		}
+	}
+	return close;
+}
+
+bool hosts_write(FILE *f, const char *list)
+{
+	char name[HOST_BYTES_MAX + PADDING_MAX + 1];
+	unsigned int left = HOSTS_MAX;
+
+	while (*(list += strspn(list, ", \n"))) {
+		if (!write_element(f, name, 0, list, &left))
+			return false;
+		while (*(list += strcspn(list, "[, \n")) == '[')
+			list = strchrnul(list, ']');
+	}
+	return true;
+}
+
+static bool write_pattern(FILE *f, char letter, int width, const struct name_facts *facts)
+{
+	switch (letter) {
+	case 'A':
+		return fprintf(f, "%0*llu", width, facts->array_id ? facts->array_id : facts->id);
+	case 'a': /* Slurm's "no value" */
+		return fprintf(f, "%0*u", width, facts->array_id ? facts->index : UINT32_MAX - 1);
+	case 'J':
+		fprintf(f, "%0*llu", width, facts->id);
+		return !facts->step || fprintf(f, ".%s", facts->step);
+	case 'j':
+		return fprintf(f, "%0*llu", width, facts->id);
+	case 'n':
+		return fprintf(f, "%0*u", width, facts->node);
+	case 't':
+		return fprintf(f, "%0*u", width, facts->task);
+	case 's':
+		return fputs(facts->step ? facts->step : "batch", f) >= 0;
+	case 'N':
+		return fputs(facts->host, f) >= 0;
+	case 'u':
+		return fputs(facts->user, f) >= 0;
+	case 'x':
+		return fputs(facts->job_name, f) >= 0;
+	case '%':
+		return fputc('%', f) >= 0;
+	default:
+		return false;
+	}
+}
+
+void file_name_write(FILE *f, const char *pattern, const struct name_facts *facts)
+{
+	const bool is_literal = strchr(pattern, '\\');
+
+	for (const char *p = pattern; *p; p++) {
+		const char *letter = p + 1;
+		uint64_t width = 0;
+
+		if (*p == '%' && !is_literal) {
+			(void)number_take(&letter, 10, &width);
+			if (write_pattern(f, *letter, (int)MIN(width, PADDING_MAX), facts)) {
+				p = letter;
+				continue;
+			}
+		}
+		if (*p != '\\')
+			fputc(*p, f);
+	}
+}

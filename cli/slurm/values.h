@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Reads and writes values in Slurm's notation. Nothing here prints a message or keeps memory. */
+#ifndef MOSIX_CLI_SLURM_VALUES_H
+#define MOSIX_CLI_SLURM_VALUES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "common/job_id.h"
+
+#define HOSTS_MAX 65536
+#define ID_HOMES 1000u
+
+/* Slurm's clients need an integer, so job HOME.SEQ has the ID SEQ * ID_HOMES + HOME. */
+static inline unsigned long long id_of_job(uint64_t job)
+{
+	return (unsigned long long)jobid_seq(job) * ID_HOMES + jobid_home(job);
+}
+
+/* Reads the ID with which *@text begins, and advances *@text. Returns its job, or 0. */
+uint64_t id_take(const char **text);
+
+/* Returns seconds in whole minutes, 0 for no limit, or -1. */
+int64_t time_limit_parse(const char *text);
+/* Reads "now-2days", "2027-01-31T12:00", "12:00" and the like. Returns -1 for anything else. */
+time_t moment_parse(const char *text, time_t now);
+/* Returns the signal with that name or number, or 0. */
+int signal_parse(const char *text);
+
+/* Writes a line for each host of a list like "n[01-03,7],big". Returns false if it is no list. */
+bool hosts_write(FILE *f, const char *list);
+
+/* What the patterns in a file name stand for. */
+struct name_facts {
+	const char *job_name, *user, *host;
+	const char *step; /* NULL: the batch script */
+	unsigned long long id, array_id;
+	uint32_t index, node, task;
+};
+
+/* Writes @pattern with %j and its kin replaced. */
+void file_name_write(FILE *f, const char *pattern, const struct name_facts *facts);
+
+#endif

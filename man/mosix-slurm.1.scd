@@ -1,0 +1,114 @@
+mosix-slurm(1)
+
+# NAME
+
+mosix-slurm - sbatch, srun, squeue, scancel, sacct, sinfo and scontrol for the queue of MOSIX
+
+# SYNOPSIS
+
+*sbatch* [_OPTION_...] [_SCRIPT_ [_ARG_...]]++
+*srun* [_OPTION_...] _PROGRAM_ [_ARG_...]++
+*squeue*, *sacct*, *sinfo* [_OPTION_...]++
+*scancel* [_OPTION_...] [_ID_...]++
+*scontrol* *show* *job* [_ID_] | *show hostnames* [_LIST_] | *show config*++
+*scontrol* *hold* | *release* | *requeue* _ID_...
+
+# DESCRIPTION
+
+These commands translate Slurm's options into jobs of *mosix-run --queue*. They are in
+_/usr/lib/mosix/slurm_, and the package _mosix-slurm_ puts them on the PATH. This page says where they
+differ from Slurm's; _doc/manual/slurm.md_ is an introduction.
+
+*--help* lists the options that a command has. A command warns of an option that would only tune the
+job or send mail, and refuses any other by name. *--account*, *--comment* and *--wckey* are labels,
+which MOSIX accepts and does not keep. There is one partition, _mosix_.
+
+The job _HOME_._SEQ_ has the ID _SEQ_ × 1000 + _HOME_, so job 2.17 is 17002 on every node. Nodes above 999
+cannot submit. A task of an array is _ID_\__INDEX_, and also has an ID of its own.
+
+# SBATCH
+
+The job carries a copy of the script, of at most 1 MiB. _$0_ names that copy, on the job's first node.
+Options on the command line override the variables *SBATCH_ACCOUNT*, *\_CONSTRAINT*, *\_ERROR*, *\_EXPORT*,
+*\_GPUS*, *\_GRES*, *\_JOB_NAME*, *\_MEM_PER_CPU*, *\_MEM_PER_NODE*, *\_OUTPUT*, *\_PARTITION* and *\_TIMELIMIT*,
+which override the *#SBATCH* lines.
+
+A job with one task can move and be parked. It has its home's host name wherever it runs, also in
+*SLURM_JOB_NODELIST*, but it listens on the node where it is. A job is _resident_ (see *mosix-run*(1))
+if it has several tasks, GPUs, *--nodelist*, *--exclusive* or *--constraint=resident*. No job runs on a
+node that has joined the cluster after its submission.
+
+*--nodes*, *--ntasks*, *--ntasks-per-node*, *--cpus-per-task*
+	The tasks are spread evenly over the fewest nodes that can hold them, and each node gives the job
+	the same CPUs. Of a range of nodes, the job gets the least. *--cpus-per-task* also sets
+	*OMP_NUM_THREADS*, unless you have set it.
+
+*--exclusive*
+	The job takes all CPUs of its nodes. If their sizes differ, it uses only those of the most common size.
+
+*--mem*, *--mem-per-cpu*, *--mem-per-gpu*
+	These reserve memory, as *mosix-run --memory* does. 0 reserves none.
+
+*--gres=gpu*[:_MODEL_][:_N_], *--gpus*, *--gpus-per-node*, *--gpus-per-task*
+	Each node gives the job the same number of GPUs, and each task sees all of them.
+
+*--dependency*
+	MOSIX has *afterok*, *afterany* and *singleton*, for jobs that were submitted on the same node. It
+	cancels a job whose dependency has failed.
+
+*--export*
+	Without *ALL*, the job still gets *HOME*, *LANG*, *LOGNAME*, *PATH*, *SHELL* and *USER*.
+
+*--nice*
+	This orders your own jobs. It is the negative of *mosix-run --priority*, and counts up to 100.
+
+*--requeue*
+	*scontrol requeue* works unless the job has *--no-requeue*. A job whose node fails is not requeued.
+
+*--wait*
+	For an array, *sbatch* exits as the first task that has failed.
+
+At the time limit, all processes get SIGTERM, and SIGKILL 10 seconds later; after *scancel* they have
+30 seconds. But the job ends as soon as its script ends. To give a program that time, let the script
+*exec* it, or trap SIGTERM and *wait*.
+
+# SRUN
+
+Inside a job, *srun* runs a step on the job's nodes, and waits while other steps hold the CPUs. Only
+the first task gets standard input. A step has the memory, GPUs and time of its job. *--label* excludes
+*--output* and *--error*. Outside of a job, *srun* waits in the queue for a job of its own, which ends with
+it. *--pty* runs one task.
+
+*srun* has no PMI, so start programs with MPI by *mpirun*. It refuses several tasks if one of the
+command's first eight words is a program with MPI, or a script that imports mpi4py; *--mpi=none*
+overrides that. It cannot see MPI in a program that another script starts.
+
+# SQUEUE AND SACCT
+
+You see your own jobs of the queue, from all nodes that are up; root sees everybody's. A parked or frozen
+job is SUSPENDED. *squeue --states* knows a job for five minutes after its end.
+
+*sacct* has no lines for steps, and none for an ended job of *srun*. It lists the last 1,000 jobs that you
+have submitted on each node, for a week. Of older jobs in that week, *--jobs* still finds the state. An
+ended job has no Timelimit, ReqMem or WorkDir.
+
+*squeue --format* has the letters *aAbCDeFijkKlLmMNPqrRStTuUVZ*. *sacct --format* has Account, AllocCPUS,
+Cluster, Comment, Elapsed, ElapsedRaw, End, ExitCode, JobID, JobIDRaw, JobName, MaxRSS, NCPUS, NNodes,
+NodeList, Partition, QOS, Reason, ReqCPUS, ReqMem, Start, State, Submit, Timelimit, TotalCPU, UID, User
+and WorkDir. Names are cut at 63 bytes.
+
+# SCANCEL, SINFO AND SCONTROL
+
+*scancel --signal* reaches only the script, so it needs *--batch*, except for SIGKILL.
+
+*sinfo --format* has the letters *acCDefFGlmnNPRtT*.
+
+*scontrol hold* works for a job that waits, and *scontrol requeue* for one that runs.
+
+# EXIT STATUS
+
+0, or 1 after an error. *srun* exits with the highest status of its tasks, and *sbatch --wait* as the script.
+
+# SEE ALSO
+
+*mosix-run*(1), *mosix-rsh*(1), *mosixctl*(1), *mosix*(7)

@@ -1,0 +1,103 @@
+#!/bin/bash
+# Checks Slurm's commands. slurm_scripts.t compares them with Slurm's own, and slurm_clients.t runs their clients.
+# everyday: sbatch runs a copy of its script, which can move; the commands that Slurm's clients use answer as they expect
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+lab_need 2
+. "$test_dir/queue.sh"
+
+step() { try "$1" afresh_and "$2"; }
+slurm() { here env PATH=/usr/lib/mosix/slurm:/usr/bin "$@"; }
+sbatch() { slurm sbatch --parsable "$@"; }
+job_of() { echo "$(($1 % 1000)).$(($1 / 1000))"; }
+shows() { assert_eq "$(slurm "${@:2}" | xargs)" "$1"; } # TEXT COMMAND...
+has_state() { shows "$2" sacct -nPj "$1" -o State,ExitCode; }
+refuses() { assert_match "$(assert_status 1 slurm "${@:2}" 2>&1)" "$1"; }
+await_go='until [ -e go ]; do sleep 0.05; done'
+
+script_moves() {
+	local id to=n2
+	here sh -c 'cat >fit' <<-EOF
+		#!/bin/bash
+		#SBATCH -J draft -c 1 --mem=20M # a comment
+		#SBATCH -o %x-%j.out -e errors
+		srun sh -c 'touch began; $await_go'
+		echo "\$SLURM_JOB_ID \$SLURM_MEM_PER_NODE \$1"; srun sh -c 'exit 3'
+	EOF
+	id=$(slurm sbatch -J fit fit 'a b' | sed -n 's/^Submitted batch job //p')
+	here sh -c 'echo exit 9 >fit'
+	wait_for 20 here test -e began
+	[ "$(node_of "$(job_of "$id")")" = n1 ] || to=n1
+	here mosixctl migrate "$(job_of "$id")" $to
+	assert_eq "$(lab sh -u alice n2 /usr/lib/mosix/slurm/squeue -h -o '%i %j %t %N')" "$id fit R $to"
+	assert_eq "$(user=bob slurm squeue -h)" ""
+	here touch go
+	wait_for 20 has_state "$id" 'FAILED|3:0'
+	assert_eq "$(here cat "fit-$id.out" errors)" "$id 20 a b"$'\nsrun: error: n1: task 0: Exited with exit code 3'
+}
+step "a job runs its own copy of the script, and moves in the middle of a step" script_moves
+
+clients_commands() {
+	local id name
+	name=$(printf %080d 7)
+	id=$(sbatch --array=0-4%1 --no-requeue --signal B:USR2@30 --wckey k --comment c --export=ALL -A a -D . -t 10 \
+		--mem 0.1GB -J "$name" --wrap '[ $SLURM_ARRAY_TASK_ID = 0 ] || exec sleep 1000')
+	wait_for 20 shows "${id}_1" squeue --user=alice --states=R,S,CG,RS,SI,SO,ST --noheader --format=%i -r
+	shows "${id}_2 ${id}_3 ${id}_4" squeue --user=alice --states=PD --noheader --format=%i -r
+	shows "${id}_0 CD ${id}_1 R ${id}_[2-4%1] PD" squeue --noheader -o '%i %t' -t all -u alice -p any -j "$id"
+	slurm scancel "${id}_3"
+	assert_match "$(slurm sacct -o JobID,State,NodeList --parsable2 -j "$id" -j 999999001 | xargs)" \
+		"^JobID.State.NodeList ${id}_0.COMPLETED.n. ${id}_1.RUNNING.n. ${id}_.2,4%1..PENDING.None assigned ${id}_3.CANCELLED"
+	shows "${id}_1 RUNNING" sacct -X --noheader --format=jobid,state%20 --job "${id}_1"
+	shows "${id}_1 R" squeue --noheader --format='%i %t' --job "$((id + 2000))"
+	refuses 'cannot go back into the queue' scontrol requeue "${id}_1"
+	slurm scancel --name "$name"
+	wait_for 20 shows "" squeue -h
+	shows "$((id + 1000))|COMPLETED $(seq -f '%.0f|CANCELLED' $((id + 2000)) 1000 $((id + 5000)) | xargs)" \
+		sacct -X --parsable2 --clusters all --noheader --format=JobIdRaw,State --starttime now-1hour --endtime now \
+		--name "$name" -j "$id"
+	shows "${id}_4|CANCELLED" squeue --format='%i|%T' --states=all --noheader --name "$name" -j "${id}_4"
+	shows "" sacct -nu alice -o Account%256
+	shows 'PARTITION mosix*' sinfo -o %P
+	shows "n1 n2" sinfo -h -N -o %N -n 'n[1-2]'
+	shows "a08 a09 a10 b" scontrol show hostnames 'a[08-10],b'
+	assert_match "$(slurm scontrol show config)" 'MinJobAge += 300 sec'
+	shows 1 srun -n1 --cpu-bind=q --cpus-per-task=1 printenv SLURM_CPUS_PER_TASK
+}
+step "the commands of Slurm's clients list and cancel the tasks of an array" clients_commands
+
+signal_and_requeue() {
+	local id
+	id=$(sbatch -t 1 --signal=USR1@59 --open-mode=append -o log <<-'EOF'
+		#!/bin/sh
+		echo "try ${SLURM_RESTART_COUNT:-0}"
+		[ -z "$SLURM_RESTART_COUNT" ] || exit 0
+		srun sh -c 'trap "scontrol requeue $SLURM_JOB_ID" USR1; sleep 1000 & wait; wait' 2>/dev/null
+	EOF
+	)
+	wait_for 20 has_state "$id" 'COMPLETED|0:0'
+	shows "try 0 try 1" grep try log
+}
+step "--signal warns a step, which requeues its job" signal_and_requeue
+
+two_nodes() {
+	assert_eq "$(slurm srun -w n1,n2 sh -c 'echo "$(hostname) $SLURM_NTASKS $0"' "it's" | sort)" $'n1 2 it\'s\nn2 2 it\'s'
+}
+step "srun waits for two nodes, and runs a task on each" two_nodes
+
+refusals() {
+	refuses 'does not have the option --begin' sbatch --begin=noon --wrap true
+	refuses '--dependency=afternotok:1001' sbatch -d afternotok:1001 --wrap true
+	refuses '--constraint=fast' sbatch -C fast --wrap true
+	refuses '--gres=disk:1' sbatch --gres disk:1 --wrap true
+	refuses 'has 3 GPUs of the model a100' sbatch --gres gpu:a100:3 --wrap true
+	printf '#!/bin/sh\n#SBATCH -c 1\r\n' | refuses 'line 2 .*CRLF' sbatch
+	printf '#!/bin/sh\n#SBATCH -H\n' | refuses '#SBATCH: .*option -H' sbatch
+	here sh -c 'echo "from mpi4py import MPI" >ring.py'
+	refuses "write 'mpirun -n 2" srun -n 2 python3 ring.py
+	refuses 'add --batch' scancel -s USR1 1001
+	shows "" squeue -h
+	assert_match "$(printf '\357\273\277#!/bin/sh\n#SBATCH --mail-type=END -p gpu\n' | sbatch -W 2>&1)" \
+		'--mail-type is ignored.*--partition is ignored'
+}
+step "an option that MOSIX cannot honour is refused or warned of by name" refusals
