@@ -61,6 +61,15 @@ on which it was started.
 This package contains the daemon, the cluster file system (/mfs) and the
 commands. Install it on every node of the cluster.
 
+%package slurm
+Summary:        Slurm's commands for a MOSIX cluster
+Requires:       mosix >= %{version}
+Conflicts:      slurm
+
+%description slurm
+This package puts MOSIX's sbatch, srun, squeue, scancel, sacct, sinfo and
+scontrol on the PATH. Install it on the nodes where users submit jobs.
+
 %prep
 %setup -q -n mosix
 
@@ -82,6 +91,9 @@ meson install -C build --no-rebuild --destdir %{buildroot}
 mv %{buildroot}/etc/mosix/mosixd.conf %{buildroot}%{_datadir}/mosix/
 rmdir %{buildroot}/etc/mosix
 cp -r README.md NEWS.md SECURITY.md ARCHITECTURE.md doc %{buildroot}%{_datadir}/doc/mosix/
+for command in $(ls %{buildroot}/usr/lib/mosix/slurm); do
+	ln -s ../lib/mosix/slurm/$command %{buildroot}%{_bindir}/$command
+done
 
 %pre -f build/preinst
 
@@ -110,5 +122,9 @@ systemctl daemon-reload 2>/dev/null || true
 %{_datadir}/mosix/
 %{_datadir}/bash-completion/completions/mosix*
 %{_mandir}/man?/*
+/usr/lib/mosix/
 /usr/lib/systemd/system/*
 /usr/lib/sysusers.d/mosix.conf
+
+%files slurm
+%{_bindir}/s*

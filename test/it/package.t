@@ -33,7 +33,7 @@ plain() {
 	lab root sh -c 'cd /install && find . ! -type d -printf "/%P\n"' >"$test_tmp/files"
 	for n in n1 n2; do
 		lab sh $n sh -ec 'systemctl stop mosixd; dpkg --purge mosix; xargs -d "\n" rm -f
-			rm -rf /usr/libexec/mosix
+			rm -rf /usr/libexec/mosix /usr/lib/mosix
 			sed -i /exclude/d /etc/dpkg/dpkg.cfg.d/*
 			systemctl daemon-reload' <"$test_tmp/files"
 		lab push $n "$package" /root/mosix.deb
@@ -84,6 +84,16 @@ started() {
 	lab sh n1 mount /mfs
 	wait_for 20 lab sh n1 test -d /mfs/n2/etc
 	wait_for 20 lab sh n1 mosix-run -n n2 true
+}
+
+slurm_on_path() {
+	fails lab sh n1 sh -c 'command -v sbatch'
+	lab push n1 "${package/mosix_/mosix-slurm_}" /root/mosix-slurm.deb
+	apt n1 install /root/mosix-slurm.deb
+	lab sh -u alice n1 sbatch --wait -o slurm.out -w n2 --wrap 'srun hostname'
+	assert_eq "$(lab sh -u alice n1 cat slurm.out)" n2
+	lab sh n1 test -e /usr/share/man/man1/sbatch.1.gz
+	apt n1 purge mosix-slurm
 }
 
 page_works() {
@@ -257,6 +267,7 @@ purged() {
 needed "installation prints the next steps and keeps the files in /etc/mosix" installed
 needed "mosixd starts by hand, and /mfs can be mounted" started
 try "the web page and its manual work from the package" page_works
+try "the package mosix-slurm puts Slurm's commands on the PATH" slurm_on_path
 needed "a job is saved" series_saved
 needed "an upgrade replaces the helpers, and disturbs neither jobs nor mounts" with_users upgraded
 try "a checkpoint from before the upgrade is restored, and the job moves" series_restored
