@@ -21,10 +21,11 @@ differ from Slurm's; _doc/manual/slurm.md_ is an introduction.
 
 *--help* lists the options that a command has. A command warns of an option that would only tune the
 job or send mail, and refuses any other by name. *--account*, *--comment* and *--wckey* are labels,
-which MOSIX accepts and does not keep. There is one partition, _mosix_.
+which MOSIX accepts and does not keep. There is one cluster with one partition, _mosix_. The commands that
+list or cancel jobs take any name for either.
 
 The job _HOME_._SEQ_ has the ID _SEQ_ × 1000 + _HOME_, so job 2.17 is 17002 on every node. Nodes above 999
-cannot submit. A task of an array is _ID_\__INDEX_, and also has an ID of its own.
+cannot submit. Task 3 of that job's array is 17002_3, and also has an ID of its own.
 
 # SBATCH
 
@@ -69,8 +70,8 @@ node that has joined the cluster after its submission.
 	For an array, *sbatch* exits as the first task that has failed.
 
 At the time limit, all processes get SIGTERM, and SIGKILL 10 seconds later; after *scancel* they have
-30 seconds. But the job ends as soon as its script ends. To give a program that time, let the script
-*exec* it, or trap SIGTERM and *wait*.
+30 seconds. Once the script has ended, the others have only about 10. To give a program all 30, let
+the script *exec* it, or trap SIGTERM and *wait*.
 
 # SRUN
 
@@ -81,7 +82,8 @@ it. *--pty* runs one task.
 
 *srun* has no PMI, so start programs with MPI by *mpirun*. It refuses several tasks if one of the
 command's first eight words is a program with MPI, or a script that imports mpi4py; *--mpi=none*
-overrides that. It cannot see MPI in a program that another script starts.
+overrides that. It cannot see MPI in a program that another script starts. MPICH then fails, and Open MPI
+warns that it starts singletons.
 
 # SQUEUE AND SACCT
 
@@ -107,7 +109,7 @@ and WorkDir. Names are cut at 63 bytes.
 
 # EXIT STATUS
 
-0, or 1 after an error. *srun* exits with the highest status of its tasks, and *sbatch --wait* as the script.
+0, or 1 after any error, also where Slurm exits with 255. *srun* exits with the highest status of its tasks, and *sbatch --wait* as the script.
 
 # SEE ALSO
 

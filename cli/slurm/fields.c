@@ -286,11 +286,12 @@ void format_print(const char *format, format_fn *text, const void *data)
 		const char *cell;
 		uint64_t width = 0;
 
-		if (*p != '%' || *++p == '%') {
+		if (*p != '%' || p[1] == '%') {
 			putchar(*p);
+			p += *p == '%';
 			continue;
 		}
-		p += aligns_right;
+		p += 1 + aligns_right;
 		(void)number_take(&p, 10, &width);
 		cell = isalpha((unsigned char)*p) ? text(*p, data) : NULL;
 		if (!cell)

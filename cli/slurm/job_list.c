@@ -39,19 +39,14 @@ const char *state_name(enum slurm_state state, bool is_short)
 	return state_names[state][is_short];
 }
 
+/* Skips the character before them too. */
 static bool take_indexes(const char **p, struct id_range *r)
 {
-	uint64_t first, last;
-
-	if (!number_take(p, 10, &first))
-		return false;
-	last = first;
-	if (**p == '-' && (++*p, !number_take(p, 10, &last)))
-		return false;
+	++*p;
+	r->has_tasks = range_take(p, &r->first, &r->last);
 	if (**p == '%') /* as squeue prints it */
 		*p += strspn(*p, "%0123456789");
-	*r = (struct id_range){r->job, true, (uint32_t)first, (uint32_t)last};
-	return first <= last && last <= TASK_INDEX_MAX;
+	return r->has_tasks;
 }
 
 struct id_range *id_ranges_parse(const char *list, size_t *ret_count)
@@ -67,13 +62,13 @@ struct id_range *id_ranges_parse(const char *list, size_t *ret_count)
 
 		if (!strncmp(p, "_[", 2)) {
 			for (p++; is_valid && *p != ']'; ranges[count++] = r)
-				is_valid = *p++ && take_indexes(&p, &r) && (*p == ',' || *p == ']');
+				is_valid = take_indexes(&p, &r) && (*p == ',' || *p == ']');
 			p += is_valid;
 		} else {
 			if (!strncmp(p, "_*", 2))
 				p += 2;
 			else if (*p == '_')
-				is_valid &= (p++, take_indexes(&p, &r));
+				is_valid &= take_indexes(&p, &r);
 			ranges[count++] = r;
 		}
 		if (!is_valid || !strchr(", ", *p))
@@ -269,7 +264,8 @@ static unsigned int parse_states(const char *list)
 	/* Slurm's other states, which no job of ours has */
 	static const char never[] =
 		" BF BOOT_FAIL CF CONFIGURING DL DEADLINE OOM OUT_OF_MEMORY PR PREEMPTED RD "
-		"RESV_DEL_HOLD RF REQUEUE_FED RH REQUEUE_HOLD RQ REQUEUED RS RESIZING RV REVOKED SE "
+		"RESV_DEL_HOLD RF REQUEUE_FED RH REQUEUE_HOLD RQ REQUEUED RS RESIZING RV REVOKED "
+		"SE "
 		"SPECIAL_EXIT SI SIGNALING SO STAGE_OUT ST STOPPED ";
 	char *rest = text_of("%s", list);
 	unsigned int states = 0;

@@ -65,6 +65,13 @@ int squeue_main(int argc, char **argv)
 				     .nodes = v[NODELIST],
 				     .ended_since = v[STATES] ? time(NULL) - RECENT_SECONDS : 0};
 	list = job_list_load(&filter);
+	/* Scripts wait for this error. */
+	if (!list.count && v[JOBS] && !strchr(v[JOBS], ',')) {
+		filter = (struct job_filter){.ids = v[JOBS],
+					     .ended_since = time(NULL) - RECENT_SECONDS};
+		if (!job_list_load(&filter).count)
+			fail("Invalid job id specified: there is no job %s in the queue", v[JOBS]);
+	}
 	if (!v[ARRAY])
 		job_list_join_tasks(&list);
 	if (v[LONG])

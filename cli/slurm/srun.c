@@ -221,6 +221,12 @@ static _Noreturn void become_task(const struct step *s, const struct task *t)
 	set_variable("SLURM_NODEID", "%u", t->facts.node);
 	set_variable("SLURMD_NODENAME", "%s", t->facts.host);
 	set_variable("SLURM_TASK_PID", "%d", getpid());
+	/* If a script hides its MPI from us, these make MPICH fail and Open MPI warn. */
+	if (s->count > 1 && !s->options->values[JOB_MPI]) {
+		set_variable("PMI_FD", "%d", INT_MAX);
+		set_variable("PMI_SIZE", "%u", s->count);
+		set_variable("PMI_RANK", "%u", t->facts.task);
+	}
 	sigprocmask(SIG_SETMASK, &s->old_mask, NULL);
 	if (t->is_remote)
 		execl(MOSIX_BINDIR "/mosix-rsh", "mosix-rsh", t->facts.host, shell_command(s->argv),

@@ -335,19 +335,13 @@ const char *tasks_per_node_text(uint32_t tasks, uint32_t nodes)
 
 static void forget_own_job(void)
 {
-	static const char *const prefixes[] = {"SLURM_ARRAY_",
-					       "SLURM_CPUS_",
-					       "SLURM_GPUS",
-					       "SLURM_GTIDS=",
-					       "SLURM_JOB_",
-					       "SLURM_LOCALID",
-					       "SLURM_MEM_",
-					       "SLURM_NPROCS=",
-					       "SLURM_NTASKS",
-					       "SLURM_RESTART_",
-					       "SLURM_STEP",
-					       WRAPPER_PREFIX,
-					       NULL};
+	static const char *const prefixes[] = {"SLURM_ARRAY_", "SLURM_CPUS_",
+					       "SLURM_GPUS",   "SLURM_GTIDS=",
+					       "SLURM_JOB_",   "SLURM_LOCALID",
+					       "SLURM_MEM_",   "SLURM_NPROCS=",
+					       "SLURM_NTASKS", "SLURM_RESTART_",
+					       "SLURM_STEP",   WRAPPER_PREFIX,
+					       "PMI_",         NULL};
 
 	if (getenv("SLURM_CPUS_PER_TASK") &&
 	    variable_number("SLURM_CPUS_PER_TASK") == variable_number("OMP_NUM_THREADS"))

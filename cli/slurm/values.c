@@ -23,6 +23,23 @@ uint64_t id_take(const char **text)
 	return jobid_make((uint32_t)(id % ID_HOMES), (uint32_t)(id / ID_HOMES));
 }
 
+bool range_take(const char **text, uint32_t *ret_first, uint32_t *ret_last)
+{
+	uint64_t first, last;
+
+	if (!number_take(text, 10, &first))
+		return false;
+	last = first;
+	if (**text == '-') {
+		++*text;
+		if (!number_take(text, 10, &last))
+			return false;
+	}
+	*ret_first = (uint32_t)first;
+	*ret_last = (uint32_t)last;
+	return first <= last && last <= UINT32_MAX;
+}
+
 int64_t time_limit_parse(const char *text)
 {
 	const int64_t minutes = number_parse(text, 0, INT32_MAX / 60);
@@ -110,20 +127,15 @@ static bool write_element(FILE *f, char *name, size_t len, const char *rest, uns
 		return *rest != ']' && (*left)-- && fprintf(f, "%.*s\n", (int)len, name) > 0;
 	close = strchr(rest, ']');
 	while (close && rest < close) {
-		const char *digits = ++rest;
-		uint64_t first, last;
-		int width;
+		const size_t width = strspn(++rest, "0123456789");
+		uint32_t first, last;
 
-		if (!number_take(&rest, 10, &first) || (width = (int)(rest - digits)) > PADDING_MAX)
-			return false;
-		last = first;
-		if (*rest == '-' && (rest++, !number_take(&rest, 10, &last)))
-			return false;
-		if (last < first || last > UINT32_MAX || (*rest != ',' && rest != close))
+		if (width > PADDING_MAX || !range_take(&rest, &first, &last) ||
+		    (*rest != ',' && rest != close))
 			return false;
 		for (uint64_t i = first; i <= last; i++) {
-			const int n =
-				snprintf(name + len, PADDING_MAX + 1, "%0*u", width, (uint32_t)i);
+			const int n = snprintf(name + len, PADDING_MAX + 1, "%0*u", (int)width,
+					       (uint32_t)i);
 
 			if (!write_element(f, name, len + (size_t)n, close + 1, left))
 				return false;

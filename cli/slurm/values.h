@@ -22,6 +22,9 @@ static inline unsigned long long id_of_job(uint64_t job)
 /* Reads the ID with which *@text begins, and advances *@text. Returns its job, or 0. */
 uint64_t id_take(const char **text);
 
+/* Likewise reads "FIRST-LAST", or one number that is both. */
+bool range_take(const char **text, uint32_t *ret_first, uint32_t *ret_last);
+
 /* Returns seconds in whole minutes, 0 for no limit, or -1. */
 int64_t time_limit_parse(const char *text);
 /* Reads "now-2days", "2027-01-31T12:00", "12:00" and the like. Returns -1 for anything else. */

@@ -20,7 +20,8 @@
 
 #define PIECE_BYTES 65536 /* of the script in one variable; Linux takes twice that */
 #define FIRST_OWN_FD 100  /* above those that scripts name */
-#define TICK_MS 1000
+#define TICK_MS 200
+#define PAUSE_MS 3000 /* a longer tick means that the job did not run */
 
 void wrapper_plan_script(const char *script, const struct job_files *files)
 {
@@ -171,12 +172,14 @@ static void signal_steps(int signal)
 }
 
 /* Like the time limit, this leaves out the time for which the job was frozen or parked. */
-static void sleep_running_time(uint32_t seconds)
+static void sleep_running_time(uint32_t seconds, pid_t script)
 {
 	for (int64_t left = seconds * INT64_C(1000), then = clock_ms(), now; left > 0; then = now) {
 		poll(NULL, 0, (int)MIN(left, TICK_MS));
+		if (kill(script, 0) < 0) /* mosix-init would wait for us */
+			_exit(EXIT_SUCCESS);
 		now = clock_ms();
-		left -= MIN(now - then, 3 * TICK_MS);
+		left -= MIN(now - then, PAUSE_MS);
 	}
 }
 
@@ -206,7 +209,7 @@ static void start_timer(void)
 	sigprocmask(SIG_BLOCK, &all, NULL);
 	(void)prctl(PR_SET_NAME, "slurm-timer");
 	closefrom(0);
-	sleep_running_time(seconds);
+	sleep_running_time(seconds, script);
 	if (for_script)
 		(void)kill(script, for_script);
 	else

@@ -66,6 +66,27 @@ clients_commands() {
 }
 step "the commands of Slurm's clients list and cancel the tasks of an array" clients_commands
 
+daemon_dies() {
+	local first waiter
+	first=$(sbatch --wrap "$await_go")
+	slurm sh -c 'exec sbatch --wait -d "afterok:$0" --wrap "exit 6" >submitted' "$first" &
+	waiter=$!
+	wait_for 10 here test -s submitted
+	crash n1
+	here touch go
+	assert_status 6 wait $waiter
+}
+step "a waiting script and its sbatch --wait survive a crash of mosixd" daemon_dies
+
+job_is_lost() {
+	local id
+	id=$(sbatch -w n2 --wrap 'touch began; exec sleep 1000')
+	wait_for 20 here test -e began
+	lose_guests n2
+	wait_for 20 shows NODE_FAIL sacct -nPj "$id" -o State
+}
+step "a job that is lost has the state NODE_FAIL" job_is_lost
+
 signal_and_requeue() {
 	local id
 	id=$(sbatch -t 1 --signal=USR1@59 --open-mode=append -o log <<-'EOF'
@@ -95,6 +116,7 @@ refusals() {
 	printf '#!/bin/sh\n#SBATCH -H\n' | refuses '#SBATCH: .*option -H' sbatch
 	here sh -c 'echo "from mpi4py import MPI" >ring.py'
 	refuses "write 'mpirun -n 2" srun -n 2 python3 ring.py
+	refuses 'Invalid job id' squeue -j 999999001
 	refuses 'add --batch' scancel -s USR1 1001
 	shows "" squeue -h
 	assert_match "$(printf '\357\273\277#!/bin/sh\n#SBATCH --mail-type=END -p gpu\n' | sbatch -W 2>&1)" \
