@@ -1,0 +1,3 @@
+#!/bin/bash
+# A job fails with the signal that has killed its script.
+kill -USR1 $$
