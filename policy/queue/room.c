@@ -20,6 +20,7 @@
 #define PATIENCE_MS 10000   /* until the head has waited so long, any job may fill a gap */
 #define OVERDUE_MS 14400000 /* after gathering for so long, it overtakes other users */
 #define LONG_JOB_S 3600u
+#define SHORT_JOB_S 900u
 #define EVICT_AFTER_MS 2000
 #define CLAIM_MS 60000        /* room that evictions free is kept for their job */
 #define PARK_TRIES 4u         /* then home had better try another node */
@@ -312,7 +313,8 @@ static bool has_claim(const struct entry *e, int64_t now_ms)
 {
 	if (!e->wish.reserves)
 		return false;
-	return now_ms - e->reserved_ms >= OVERDUE_MS ||
+	/* Early wishes would claim in another order on each node, and keep all of them idle. */
+	return (e->wish.count && now_ms - e->reserved_ms >= OVERDUE_MS) ||
 	       (e->evictions && now_ms - e->evicted_ms < CLAIM_MS);
 }
 
@@ -339,6 +341,12 @@ static bool is_before(const struct entry *a, const struct entry *b, int64_t now_
 	return a->since_ms != b->since_ms ? a->since_ms < b->since_ms : a->wish.job < b->wish.job;
 }
 
+/* An early head may be waiting for a node that @e holds, so @e must not wait for that head. */
+static bool passes(const struct entry *e, const struct entry *head, int64_t now_ms)
+{
+	return is_before(e, head, now_ms) || (e->wish.resumes && !head->wish.count);
+}
+
 static bool has_cards(const struct room_view *v, uint64_t cards, const struct need *need)
 {
 	return !need->gpus || cards_choose(v->cards, cards, need);
@@ -349,7 +357,7 @@ static bool is_possible(const struct survey *s, const struct entry *e)
 {
 	const struct node_facts *self = s->view->self;
 
-	if (!e->wish.count || !is_open_to(self, e->home, &e->wish.need))
+	if ((!e->wish.count && !e->wish.reserves) || !is_open_to(self, e->home, &e->wish.need))
 		return false;
 	if (e->home != self->node && s->guest_places <= 0)
 		return false;
@@ -366,7 +374,7 @@ static uint64_t cards_for(const struct survey *s, const struct entry *e)
 	const int64_t now_ms = s->view->now_ms;
 
 	if (!e->wish.need.gpus || !head || head == e || now_ms - head->since_ms < PATIENCE_MS ||
-	    is_before(e, head, now_ms))
+	    passes(e, head, now_ms))
 		return s->free_cards;
 	return s->free_cards & ~cards_of_model(s->view->cards, head->wish.need.gpu_model);
 }
@@ -390,7 +398,8 @@ static struct gap find_gap(struct room *r, const struct survey *s)
 
 	if (has_space(s->soon, head) ||
 	    ARRAY_RESERVE(r->releases, r->release_capacity, v->holder_count + r->promise_count) < 0)
-		return (struct gap){0, space_minus(s->soon, need_space(head))};
+		return (struct gap){s->head->wish.count ? 0 : GATHER_NEVER,
+				    space_minus(s->soon, need_space(head))};
 	for (size_t i = 0; i < v->holder_count; i++)
 		if (!v->holders[i].is_leaving)
 			r->releases[count++] =
@@ -489,6 +498,10 @@ static bool is_gap_filler(const struct survey *s, const struct need *need)
 		return false;
 	if (s->is_self_blocked && need->uid != head->uid && need->rank == head->rank)
 		return true;
+	/* Jobs that fill the gaps on its nodes in turn could hold an early head up for ever. */
+	if (!s->head->wish.count &&
+	    (need->limit_s > SHORT_JOB_S || s->view->now_ms - s->head->reserved_ms >= OVERDUE_MS))
+		return false;
 	if (s->gap.length_s != GATHER_NEVER)
 		return need->limit_s && need->limit_s <= s->gap.length_s;
 	/* Nobody knows when the head can start. Such a job at most doubles its wait. */
@@ -519,11 +532,10 @@ static struct entry *choose(const struct room *r, const struct survey *s)
 	for (size_t i = 0; i < r->entry_count; i++) {
 		struct entry *e = &r->entries[i];
 
-		if (!has_space(s->free, &e->wish.need) || !is_eligible(s, e) ||
+		if (!e->wish.count || !has_space(s->free, &e->wish.need) || !is_eligible(s, e) ||
 		    !is_before(e, best, now_ms))
 			continue;
-		if (e == s->head || is_before(e, s->head, now_ms) ||
-		    is_gap_filler(s, &e->wish.need))
+		if (e == s->head || passes(e, s->head, now_ms) || is_gap_filler(s, &e->wish.need))
 			best = e;
 	}
 	return best;
@@ -572,9 +584,13 @@ static void plan_evictions(struct room *r, const struct survey *s)
 	if (e->evictions &&
 	    now_ms - e->evicted_ms < BACK_OFF_MS << MIN(e->evictions - 1, BACK_OFF_DOUBLINGS))
 		return;
-	/* Moves go first, since their jobs run on. But targets may refuse them. */
-	parks = e->evictions % 2;
-	if (!find_evictions(s, e, parks, &r->plan) && !find_evictions(s, e, !parks, &r->plan))
+	/*
+	 * Moves go first, since their jobs run on. But targets may refuse them. An early wish parks
+	 * nobody, because its job may not start for hours.
+	 */
+	parks = e->wish.count && e->evictions % 2;
+	if (!find_evictions(s, e, parks, &r->plan) &&
+	    (!e->wish.count || !find_evictions(s, e, !parks, &r->plan)))
 		return;
 	e->evictions++;
 	e->evicted_ms = now_ms;

@@ -32,11 +32,11 @@ struct need {
 struct wish {
 	uint64_t job; /* the first of them */
 	struct need need;
-	uint32_t count;
+	uint32_t count; /* 0: the wish is early, and gets no grant; @job still lacks other nodes */
 	uint64_t waited_ms; /* by @job */
 	double use;         /* the user's recent use through this home, in CPU seconds */
 	bool reserves;      /* this node shall gather room for @job, and may park or move others */
-	bool resumes;       /* @job is parked */
+	bool resumes;       /* @job is parked, or holds other nodes */
 };
 
 /* Room for one job. It holds until home uses or declines it, or loses its link to the node. */
