@@ -60,7 +60,7 @@ static int compare_urgency(const struct line_request *a, const struct line_reque
 		return COMPARE(b->need.rank, a->need.rank);
 	if (a->need.priority != b->need.priority)
 		return COMPARE(b->need.priority, a->need.priority);
-	return b->resumes - a->resumes;
+	return has_begun(b) - has_begun(a);
 }
 
 static int compare_jobs(const struct line_job *a, const struct line_job *b)

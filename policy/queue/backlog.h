@@ -20,11 +20,18 @@ struct kind {
 
 	/* The line's notes, which are 0 at first. */
 	uint32_t first_asked;   /* 1 + the position of a node, counted from home */
-	uint32_t gatherer;      /* the node that gathers room */
+	uint32_t gatherer;      /* the node that gathers room; of several, the furthest from it */
 	uint32_t changes;       /* of the gatherer since the first job became the first */
 	uint32_t gathered_s;    /* since the last of those events */
+	bool has_lost_race;     /* it holds nodes, but another job has got one of the rest */
 	int64_t exact_until_ms; /* see is_exact() in line.c */
 };
+
+/* Such a job goes before its user's like jobs. */
+static inline bool has_begun(const struct line_request *rq)
+{
+	return rq->resumes || rq->held_count;
+}
 
 typedef bool backlog_filter(void *data, const struct kind *k);
 

@@ -19,11 +19,15 @@
 #define MISS_MS 5000     /* gossip may send us to a full node once in this time, */
 #define MISS_BURST 4     /* or so often in a row */
 #define GATHER_S 600u    /* then another node gathers, for twice as long */
+#define PART_MS 5000     /* a job that has taken one of its nodes should be back by then */
+#define WEEK_MS 604800000
+#define DAY_S 86400u
 
 struct ask {
 	struct kind *kind;
 	uint32_t planned; /* jobs for which the node seems to have room */
 	bool reserves;
+	bool is_early; /* the job cannot take a grant here yet */
 };
 
 struct told {
@@ -42,6 +46,8 @@ struct node {
 	struct space unplanned; /* what the plan leaves of that */
 	bool is_doubtful;       /* @free is from gossip, and sleeping jobs may hold it */
 	bool needs_answer;
+	bool is_claimed; /* by a job that holds other nodes */
+	double distance; /* see rank_nodes() */
 	uint32_t gatherings;
 	size_t ask_count, told_count;
 	struct ask asks[WISHES_MAX];
@@ -56,12 +62,16 @@ struct line {
 	size_t node_count, node_capacity;
 	int64_t now_ms, tick_ms;
 	int64_t missed_until_ms;
+	uint64_t away_job; /* has left the line to take one of its nodes */
+	int64_t away_until_ms;
 
 	bool has_plan;
 	struct kind *front[FRONT_MAX];
 	size_t front_count;
 	struct node **roomy; /* nodes that seem to have a free CPU */
 	size_t roomy_count, roomy_capacity;
+	struct node **ranked; /* see rank_nodes() */
+	size_t ranked_capacity;
 	size_t next_node; /* the nodes before it know the plan */
 };
 
@@ -90,6 +100,11 @@ static struct node *find_node(const struct line *l, uint32_t node)
 static int compare_numbers(const void *a, const void *b)
 {
 	return COMPARE(*(const uint32_t *)a, *(const uint32_t *)b);
+}
+
+static bool has_several_nodes(const struct kind *k)
+{
+	return k->first.further_nodes || k->first.held_count;
 }
 
 static struct space size_of(const struct node *n)
@@ -124,6 +139,24 @@ static bool is_able(const struct line *l, const struct node *n, const struct kin
 				       sizeof(*rq->allowed), compare_numbers);
 }
 
+/* Likewise, but knows that @n may have reported less memory for jobs, or be held already. */
+static bool is_candidate(const struct line *l, const struct node *n, const struct kind *k)
+{
+	for (uint32_t i = 0; i < k->first.held_count; i++)
+		if (k->first.held[i] == n->facts.node)
+			return false;
+	return is_able(l, n, k) && has_space(size_of(n), &k->first.need);
+}
+
+static uint32_t highest_held(const struct kind *k)
+{
+	uint32_t highest = 0;
+
+	for (uint32_t i = 0; i < k->first.held_count; i++)
+		highest = MAX(highest, k->first.held[i]);
+	return highest;
+}
+
 /*
  * Jobs that hold some of their nodes must not wait for each other in a circle. So a job takes a
  * node only if it could find all further ones above the highest that it has. Then nothing but
@@ -131,29 +164,17 @@ static bool is_able(const struct line *l, const struct node *n, const struct kin
  */
 static bool is_safe_to_hold(const struct line *l, const struct node *n, const struct kind *k)
 {
-	const struct line_request *rq = &k->first;
-	uint32_t highest = n->facts.node, above = 0;
+	const uint32_t highest = MAX(highest_held(k), n->facts.node);
+	uint32_t above = 0;
 
-	for (uint32_t i = 0; i < rq->held_count; i++) {
-		if (rq->held[i] == n->facts.node)
-			return false;
-		highest = MAX(highest, rq->held[i]);
-	}
-	for (size_t i = 0; i < l->node_count && above < rq->further_nodes; i++)
-		above += l->nodes[i]->facts.node > highest && is_able(l, l->nodes[i], k) &&
-			 has_space(size_of(l->nodes[i]), &rq->need);
-	return above == rq->further_nodes;
+	for (size_t i = 0; i < l->node_count && above < k->first.further_nodes; i++)
+		above += l->nodes[i]->facts.node > highest && is_candidate(l, l->nodes[i], k);
+	return above == k->first.further_nodes;
 }
 
-static bool is_promising(const struct line *l, const struct node *n, const struct kind *k)
-{
-	return is_able(l, n, k) && is_safe_to_hold(l, n, k);
-}
-
-/* Likewise, but knows that the node may have reported less memory for jobs. */
 static bool is_suitable(const struct line *l, const struct node *n, const struct kind *k)
 {
-	return has_space(size_of(n), &k->first.need) && is_promising(l, n, k);
+	return is_candidate(l, n, k) && is_safe_to_hold(l, n, k);
 }
 
 static bool has_node(void *data, const struct kind *k)
@@ -195,6 +216,7 @@ struct line *line_free(struct line *l)
 		node_free(l->nodes[i]);
 	free(l->nodes);
 	free(l->roomy);
+	free(l->ranked);
 	free(l);
 	return NULL;
 }
@@ -202,6 +224,8 @@ struct line *line_free(struct line *l)
 struct line_job *line_add(struct line *l, const struct line_request *rq)
 {
 	l->has_plan = false;
+	if (rq->job == l->away_job)
+		l->away_until_ms = 0;
 	return backlog_add(l->backlog, rq);
 }
 
@@ -224,7 +248,8 @@ static struct node *get_node(struct line *l, uint32_t node)
 	if (n)
 		return n;
 	if (ARRAY_RESERVE(l->nodes, l->node_capacity, l->node_count + 1) < 0 ||
-	    ARRAY_RESERVE(l->roomy, l->roomy_capacity, l->node_count + 1) < 0)
+	    ARRAY_RESERVE(l->roomy, l->roomy_capacity, l->node_count + 1) < 0 ||
+	    ARRAY_RESERVE(l->ranked, l->ranked_capacity, l->node_count + 1) < 0)
 		return NULL;
 	n = calloc(1, sizeof(*n));
 	if (!n)
@@ -414,6 +439,8 @@ static bool is_exact(const struct line *l, const struct node *n, const struct ki
 
 static uint32_t count_to_tell(const struct line *l, const struct node *n, const struct ask *a)
 {
+	if (has_several_nodes(a->kind))
+		return !a->is_early;
 	return a->planned && is_exact(l, n, a->kind) ? MIN(a->planned, a->kind->count)
 						     : a->kind->count;
 }
@@ -428,17 +455,21 @@ static void ask_busy_nodes(struct line *l, struct kind *k, uint32_t jobs_ahead)
 	for (size_t i = 0; i < l->node_count && left; i++) {
 		struct node *n = l->nodes[(k->first_asked - 1 + i) % l->node_count];
 
-		if (is_promising(l, n, k) && !is_exact(l, n, k) &&
-		    ask(n, k, WISHES_MAX - GAP_WISHES))
+		if (is_able(l, n, k) && !is_exact(l, n, k) && ask(n, k, WISHES_MAX - GAP_WISHES))
 			left--;
 	}
 }
 
-static bool is_able_to_gather(const struct line *l, const struct node *n, const struct kind *k)
+static bool fits_beside_fixed_load(const struct node *n, const struct kind *k)
 {
 	const struct space fixed = {n->report.fixed_cpus, n->report.fixed_mib};
 
-	return is_suitable(l, n, k) && has_space(space_minus(size_of(n), fixed), &k->first.need);
+	return has_space(space_minus(size_of(n), fixed), &k->first.need);
+}
+
+static bool is_able_to_gather(const struct line *l, const struct node *n, const struct kind *k)
+{
+	return is_suitable(l, n, k) && fits_beside_fixed_load(n, k);
 }
 
 /* Returns the share of the need that @n lacks, from 0 to 1. */
@@ -515,6 +546,101 @@ static bool ask_gatherer(struct line *l, struct kind *k)
 	return true;
 }
 
+/* How far a node is from having room for a job with several nodes. */
+enum distance { FREE, SEEMS_FREE, FREE_FOR_OTHERS, BUSY, BLOCKED };
+
+static enum distance distance_of(const struct node *n, const struct kind *k)
+{
+	const struct line_request *rq = &k->first;
+
+	if (is_ready_to_park(n, k))
+		return FREE;
+	if (!has_space(n->free, &rq->need) || lacks_free_cards(n, &rq->need) ||
+	    (n->is_claimed && !rq->held_count))
+		return fits_beside_fixed_load(n, k) ? BUSY : BLOCKED;
+	if (n->report.next_job && n->report.next_job != rq->job)
+		return FREE_FOR_OTHERS;
+	return n->is_doubtful ? SEEMS_FREE : FREE;
+}
+
+static int compare_distances(const void *x, const void *y)
+{
+	const struct node *a = *(struct node *const *)x, *b = *(struct node *const *)y;
+
+	return a->distance != b->distance ? COMPARE(a->distance, b->distance)
+					  : COMPARE(a->facts.node, b->facts.node);
+}
+
+/*
+ * Lists the nodes that @k may still take in l->ranked, the nearest first, and returns their number.
+ * Busy ones get a new random order whenever the wait has doubled, because a job may never end.
+ */
+static size_t rank_nodes(struct line *l, const struct kind *k)
+{
+	const int64_t waited_s = MAX(0, l->now_ms - k->first.since_ms) / 1000;
+	const uint64_t doublings = (uint64_t)ilogb(1 + (double)waited_s / GATHER_S);
+	const uint32_t highest = highest_held(k);
+	size_t count = 0;
+
+	for (size_t i = 0; i < l->node_count; i++) {
+		struct node *n = l->nodes[i];
+		const enum distance distance = distance_of(n, k);
+		struct random random;
+
+		/* The job must not wait for a lower node; see is_safe_to_hold(). */
+		if (!is_candidate(l, n, k) || (n->facts.node < highest && distance > SEEMS_FREE))
+			continue;
+		random_seed(&random,
+			    k->first.job * 1000003 + n->facts.node * UINT64_C(64) + doublings);
+		n->distance = distance + (distance >= BUSY ? random_unit(&random) : 0);
+		l->ranked[count++] = n;
+	}
+	qsort(l->ranked, count, sizeof(struct node *), compare_distances);
+	return count;
+}
+
+/*
+ * Held room is lost to all other jobs. So the first job of @k sends early wishes to all nodes that
+ * it needs, and takes them only when all have room, from the lowest up. Returns true if they
+ * gather.
+ */
+static bool ask_several_nodes(struct line *l, struct kind *k, bool gathers)
+{
+	const struct line_request *rq = &k->first;
+	const size_t count = (size_t)rq->further_nodes + 1;
+	/* The last resort against starving is to hold nodes while others still have no room. */
+	const bool is_overdue = gathers && l->now_ms - rq->since_ms >= WEEK_MS &&
+				(rq->held_count || k->gathered_s >= DAY_S);
+	const struct node *lowest;
+	bool has_room = true, takes;
+
+	k->gatherer = 0;
+	if (rank_nodes(l, k) < count)
+		return false;
+	lowest = l->ranked[0];
+	for (size_t i = 0; i < count; i++) {
+		const struct node *n = l->ranked[i];
+
+		has_room &= n->distance < BUSY && !n->is_doubtful;
+		if (n->facts.node < lowest->facts.node)
+			lowest = n;
+	}
+	takes = rq->held_count || ((has_room || is_overdue) && l->now_ms >= l->away_until_ms);
+	k->has_lost_race = rq->held_count && !is_overdue && l->ranked[count - 1]->distance >= BUSY;
+	for (size_t i = 0; i < count; i++) {
+		struct node *n = l->ranked[i];
+
+		if (!ask(n, k, gathers || takes ? WISHES_MAX : WISHES_MAX - GAP_WISHES))
+			continue;
+		n->asks[n->ask_count - 1].is_early = !takes || n != lowest;
+		n->asks[n->ask_count - 1].reserves = gathers;
+		n->is_claimed |= rq->held_count > 0;
+	}
+	if (gathers)
+		k->gatherer = l->ranked[count - 1]->facts.node;
+	return gathers;
+}
+
 static void clear_plan(struct line *l)
 {
 	const bool is_wary = l->missed_until_ms - l->now_ms > (int64_t)MISS_BURST * MISS_MS;
@@ -524,6 +650,7 @@ static void clear_plan(struct line *l)
 		struct node *n = l->nodes[i];
 
 		n->ask_count = n->gatherings = 0;
+		n->is_claimed = false;
 		n->unplanned = n->free;
 		if (is_wary && n->is_doubtful)
 			n->unplanned = (struct space){0};
@@ -535,6 +662,7 @@ static void clear_plan(struct line *l)
 static void plan(struct line *l, int64_t now_ms)
 {
 	const int64_t passed_s = (now_ms - l->tick_ms + 1000 - TICK_MS) / 1000;
+	const uint32_t counted_s = (uint32_t)MAX(0, MIN(passed_s, 60));
 	uint32_t jobs_ahead = 0;
 	bool is_served[FRONT_MAX] = {0}; /* by user: an earlier kind has a gatherer */
 	uint32_t users[FRONT_MAX];
@@ -546,14 +674,25 @@ static void plan(struct line *l, int64_t now_ms)
 		return;
 	clear_plan(l);
 	l->front_count = backlog_front(l->backlog, l->front, users);
+	for (size_t i = 0; i < l->front_count; i++)
+		if (l->front[i]->first.held_count)
+			is_served[users[i]] |= ask_several_nodes(l, l->front[i], true);
 	for (size_t i = 0; i < l->front_count; i++) {
 		struct kind *k = l->front[i];
-		const bool has_room = ask_for_room(l, k);
+		bool has_room;
 
+		if (has_several_nodes(k)) {
+			k->gathered_s += is_served[users[i]] ? 0 : counted_s;
+			if (!k->first.held_count)
+				is_served[users[i]] |=
+					ask_several_nodes(l, k, !is_served[users[i]]);
+			continue;
+		}
+		has_room = ask_for_room(l, k);
 		if (!has_room || k->first_asked || now_ms - k->first.since_ms >= HOPE_MS)
 			ask_busy_nodes(l, k, jobs_ahead);
 		if (!is_served[users[i]] && k->first_asked) {
-			k->gathered_s += (uint32_t)MAX(0, MIN(passed_s, 60));
+			k->gathered_s += counted_s;
 			is_served[users[i]] = ask_gatherer(l, k);
 		} else {
 			k->gatherer = 0;
@@ -563,19 +702,30 @@ static void plan(struct line *l, int64_t now_ms)
 	l->has_plan = true;
 }
 
+/* True if @n keeps room for a job that will be back in the line in a moment. */
+static bool awaits_away_job(const struct line *l, const struct node *n)
+{
+	for (size_t i = 0; i < n->told_count && l->now_ms < l->away_until_ms; i++)
+		if (n->told[i].job == l->away_job)
+			return true;
+	return false;
+}
+
 /* Each start changes a wish at many nodes. Most of them can do with the old one for a while. */
 static bool has_news(const struct line *l, const struct node *n)
 {
 	const int64_t age_ms = l->now_ms - n->told_ms;
 	const bool is_due = age_ms >= TICK_MS * (1 + (int64_t)l->node_count / REFRESH_NODES);
 
+	if (!n->needs_answer && awaits_away_job(l, n))
+		return false;
 	if (n->needs_answer || n->ask_count != n->told_count)
 		return true;
 	for (size_t i = 0; i < n->ask_count; i++) {
 		const struct kind *k = n->asks[i].kind;
 		const struct told *t = n->told[i].kind == k->id ? &n->told[i] : find_told(n, k);
 
-		if (!t || t->reserves != n->asks[i].reserves)
+		if (!t || t->reserves != n->asks[i].reserves || (t->count && n->asks[i].is_early))
 			return true;
 		if (t->count < MIN(count_to_tell(l, n, &n->asks[i]), whole_cpus(&n->facts)))
 			return true;
@@ -601,7 +751,7 @@ static void tell(const struct line *l, struct node *n, struct wish *wishes)
 			.waited_ms = (uint64_t)MAX(0, l->now_ms - k->first.since_ms),
 			.use = backlog_use(k, l->now_ms),
 			.reserves = n->asks[i].reserves,
-			.resumes = k->first.resumes,
+			.resumes = has_begun(&k->first),
 		};
 		n->told[i] = (struct told){k->id, w->job, w->count, w->reserves, w->use};
 	}
@@ -626,6 +776,16 @@ uint32_t line_next_wishes(struct line *l, int64_t now_ms, struct wish ret[WISHES
 	return 0;
 }
 
+/* A job that needs further nodes takes only the grant that it has asked for. */
+static bool wants_grant(const struct line *l, const struct node *n, const struct kind *k)
+{
+	const struct told *t = find_told(n, k);
+
+	if (!k->first.further_nodes)
+		return true;
+	return t && t->count && (k->first.held_count || l->now_ms >= l->away_until_ms);
+}
+
 uint64_t line_match(struct line *l, int64_t now_ms, uint32_t node, const struct grant *g)
 {
 	struct node *n = find_node(l, node);
@@ -638,8 +798,13 @@ uint64_t line_match(struct line *l, int64_t now_ms, uint32_t node, const struct 
 	for (size_t i = 0; i < l->front_count; i++) {
 		struct kind *k = l->front[i];
 
-		if (!is_same_need(&k->first.need, &g->need) || !is_suitable(l, n, k))
+		if (!is_same_need(&k->first.need, &g->need) || !wants_grant(l, n, k) ||
+		    !is_suitable(l, n, k))
 			continue;
+		if (k->first.further_nodes) {
+			l->away_job = k->first.job;
+			l->away_until_ms = now_ms + PART_MS;
+		}
 		/* The node's report comes only after its last grant. */
 		if (is_exact(l, n, k)) {
 			n->free = space_minus(n->free, need_space(&g->need));
@@ -669,8 +834,12 @@ struct line_place line_explain(struct line *l, const struct line_job *j)
 		if (!best || place.is_reserved || lack(n, k) < lack(best, k))
 			best = n;
 	}
-	if (!best)
+	if (!best || k->has_lost_race)
 		return place;
+	if (has_several_nodes(k) && find_node(l, k->gatherer)) {
+		best = find_node(l, k->gatherer);
+		place.is_reserved = backlog_is_first(j);
+	}
 	place.node = best->facts.node;
 	place.report = best->report;
 	place.lacks_cards = lacks_free_cards(best, &k->first.need);

@@ -26,7 +26,7 @@ struct line_request {
 	const uint32_t *allowed; /* sorted nodes, which the line copies; NULL: any */
 	uint32_t allowed_count;
 
-	/* A job with several nodes asks for them one by one. */
+	/* A job with several nodes gets them one by one. Add it again soon after each grant. */
 	uint32_t further_nodes; /* that it needs after this one */
 	const uint32_t *held;   /* those that it has, valid while it is in the line */
 	uint32_t held_count;
@@ -70,7 +70,10 @@ struct line_place {
 	bool lacks_cards;          /* that report shows too few free GPUs */
 };
 
-/* Says what @j waits for. Has no effect on decisions. */
+/*
+ * Says what @j waits for, and changes nothing. If that is node 0, a job that holds nodes should
+ * give them up, because it will not get the rest soon.
+ */
 struct line_place line_explain(struct line *l, const struct line_job *j);
 
 #endif

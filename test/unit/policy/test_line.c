@@ -276,6 +276,96 @@ static void test_hyperthreads_if_cores_do_not_come(void **state)
 		assert_int_equal(counts[node] ? wishes[node][0].count : 0, 20);
 }
 
+static void add_wide(uint64_t job, uint32_t nodes, const uint32_t *held, uint32_t held_count)
+{
+	add((struct line_request){job,
+				  {.cpus = 4},
+				  .further_nodes = nodes - 1 - held_count,
+				  .held = held,
+				  .held_count = held_count});
+}
+
+/* Returns the only node that may grant room, or 0. Checks that @count nodes gather. */
+static uint32_t next_of_nodes(int count)
+{
+	uint32_t node = 0;
+
+	flush();
+	for (uint32_t n = 1; n <= NODES; n++) {
+		for (size_t i = 0; i < counts[n]; i++) {
+			count -= wishes[n][i].reserves;
+			if (!wishes[n][i].count)
+				continue;
+			assert_int_equal(node, 0);
+			node = n;
+		}
+	}
+	assert_int_equal(count, 0);
+	return node;
+}
+
+/* The second job must not take a node that the first one needs. No time passes. */
+static void test_idle_nodes_start_wide_job_at_once(void **state)
+{
+	static uint32_t held[NODES];
+
+	for (uint32_t n = 1; n <= NODES; n++)
+		set_node(n, 4, 0, 0);
+	add_wide(1, NODES, NULL, 0);
+	add_wide(2, NODES, NULL, 0);
+	for (uint32_t i = 0; i < NODES; i++) {
+		held[i] = next_of_nodes(NODES - i);
+		assert_int_equal(held[i], i + 1);
+		assert_int_equal(start(held[i]), 1);
+		line_heard(line, now_ms, held[i],
+			   &(struct room_report){.cpus = 4, .memory_mib = 4000});
+		if (i + 1 == NODES)
+			break;
+		flush();
+		assert_int_equal(wishes[NODES][0].job, 1);
+		add_wide(1, NODES, held, i + 1);
+	}
+}
+
+static void test_wide_job_holds_nothing_until_all_have_room(void **state)
+{
+	set_node(70, 4, 0, 0);
+	set_node(90, 4, 0, 0);
+	add_wide(1, 3, NULL, 0);
+	assert_int_equal(next_of_nodes(3), 0);
+	assert_true(counts[70] && counts[90]);
+	assert_int_equal(line_explain(line, jobs[1]).report.free_cpus, 0);
+	assert_int_equal(start(70), 0);
+	set_node(80, 4, 0, 0);
+	assert_int_equal(next_of_nodes(3), 70);
+}
+
+static void test_wide_job_stops_waiting_for_all(void **state)
+{
+	add_wide(1, NODES, NULL, 0);
+	for (now_ms = INT64_C(7) * 86400000; now_ms < INT64_C(8) * 86400000 - 60000;
+	     now_ms += 60000)
+		assert_int_equal(next_of_nodes(NODES), 0);
+	assert_int_equal(next_of_nodes(NODES), 1);
+}
+
+static void test_wide_job_waits_only_for_higher_nodes(void **state)
+{
+	const uint32_t held[] = {NODES - 2};
+
+	add_wide(1, 3, held, 1);
+	assert_int_equal(next_of_nodes(2), NODES - 1);
+	assert_true(wishes[NODES - 1][0].resumes);
+	assert_int_equal(line_explain(line, jobs[1]).node, 0);
+	set_node(5, 4, 0, 0);
+	set_node(NODES, 4, 0, 0);
+	assert_int_equal(next_of_nodes(2), 5);
+	assert_int_not_equal(line_explain(line, jobs[1]).node, 0);
+	line_forget_node(line, NODES);
+	line_forget_node(line, NODES - 1);
+	assert_int_equal(line_explain(line, jobs[1]).node, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -289,6 +379,14 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(test_cores_before_hyperthreads, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_hyperthreads_if_cores_do_not_come, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(test_idle_nodes_start_wide_job_at_once, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(test_wide_job_holds_nothing_until_all_have_room,
+						set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_wide_job_stops_waiting_for_all, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(test_wide_job_waits_only_for_higher_nodes, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(test_long_line_is_cheap, set_up, tear_down),
 	};

@@ -2,6 +2,7 @@
 /*
  * Runs lines and rooms together, with late messages, cut links, evictions that fail and a home that
  * sends nonsense. With odd seeds, small jobs keep the cluster full until all the others have run.
+ * Jobs with several nodes never give up a node, so a deadlock would last.
  */
 #include "common/array.h"
 #include "policy/queue/line.h"
@@ -20,6 +21,7 @@ struct job {
 	uint32_t home, node, allowed;
 	int64_t left_ms;
 	int starts, parks;
+	uint32_t held[NODES];
 };
 
 struct message {
@@ -42,11 +44,19 @@ static struct link {
 
 static struct line *lines[NODES + 1];
 static struct room *rooms[NODES + 1];
-static struct node_facts facts[NODES + 1]; /* node n has n CPUs */
+static struct node_facts facts[NODES + 1];
 static struct job jobs[JOBS + 1];
 static struct random dice;
 static int64_t now_ms;
-static int unfinished, starts, declines, parks, moves;
+static int unfinished, starts, declines, parks, moves, parts;
+static bool has_wide_jobs;
+static uint32_t allowed_sets[JOBS + 1][NODES];
+
+/* Node n has n CPUs, or with wide jobs 2 or 3. */
+static uint32_t cpus_of(uint32_t node)
+{
+	return has_wide_jobs ? 2 + node % 2 : node;
+}
 
 static uint32_t draw(uint32_t n)
 {
@@ -71,6 +81,29 @@ static void enqueue(struct job *j)
 	assert_non_null(j->place);
 }
 
+/* Takes any number of the nodes that are large enough and allowed. */
+static void make_wide(struct job *j)
+{
+	uint32_t *allowed = allowed_sets[j->rq.job], count = 0;
+
+	j->rq.need.cpus = 1 + draw(3);
+	for (uint32_t n = 1; n <= NODES; n++)
+		if (cpus_of(n) >= j->rq.need.cpus && (!count || draw(5)))
+			allowed[count++] = n;
+	j->rq.allowed = allowed;
+	j->rq.allowed_count = count;
+	j->rq.further_nodes = draw(2) ? count - 1 : draw(count);
+	j->rq.held = j->held;
+}
+
+static bool is_among(uint32_t node, const uint32_t *nodes, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (nodes[i] == node)
+			return true;
+	return false;
+}
+
 static void make_job(uint64_t number)
 {
 	struct job *j = &jobs[number];
@@ -89,6 +122,8 @@ static void make_job(uint64_t number)
 	j->allowed = j->rq.need.cpus;
 	j->rq.allowed = draw(4) ? NULL : &j->allowed;
 	j->rq.allowed_count = 1;
+	if (has_wide_jobs)
+		make_wide(j);
 }
 
 /* Also checks that the node is not over-committed. */
@@ -102,18 +137,19 @@ static struct room_view view_of(uint32_t node)
 	for (const struct job *j = jobs + 1; j <= jobs + JOBS; j++) {
 		struct holder *h = &holders[v.holder_count];
 
-		if (j->state != RUNNING || j->node != node)
+		if ((j->state != RUNNING || j->node != node) &&
+		    !is_among(node, j->held, j->rq.held_count))
 			continue;
-		assert_true(!j->rq.allowed || j->allowed == node);
+		assert_true(!j->rq.allowed || is_among(node, j->rq.allowed, j->rq.allowed_count));
 		*h = (struct holder){j->rq.job, j->rq.need, .here_ms = 9000,
-				     .can_move = !j->rq.allowed, .can_park = true};
+				     .can_move = !j->rq.allowed, .can_park = !j->rq.held};
 		if (h->need.limit_s)
 			h->need.limit_s = 9 + j->left_ms / 1000;
 		v.holder_count++;
 		v.free_memory_mib -= h->need.memory_mib;
 		cpus += h->need.cpus;
 	}
-	assert_in_range(cpus, 0, node);
+	assert_in_range(cpus, 0, cpus_of(node));
 	assert_in_range(v.free_memory_mib, room_granted_mib(rooms[node]), MIB);
 	facts[node].runnable = 1000 * cpus;
 	facts[node].jobs = v.holder_count;
@@ -144,6 +180,7 @@ static void take_grant(uint32_t home, uint32_t node, const struct grant *g)
 	if (job) {
 		assert_int_equal(j->state, WAITING);
 		assert_true(j->home == home && is_same_need(&j->rq.need, &g->need));
+		assert_false(is_among(node, j->held, j->rq.held_count));
 		line_remove(lines[home], j->place);
 		j->state = SENT;
 		j->node = node;
@@ -166,7 +203,14 @@ static void deliver(uint32_t home, uint32_t node)
 				 m->grant.serial != 0);
 		assert_int_equal(room_set_wishes(rooms[node], now_ms, home, m->wishes, m->count),
 				 0);
-		if (m->job) {
+		if (m->job && jobs[m->job].rq.further_nodes) {
+			struct job *j = &jobs[m->job];
+
+			j->held[j->rq.held_count++] = node;
+			j->rq.further_nodes--;
+			parts++;
+			enqueue(j);
+		} else if (m->job) {
 			jobs[m->job].state = RUNNING;
 			jobs[m->job].starts++;
 			starts++;
@@ -274,6 +318,7 @@ static void step_job(struct job *j)
 		return;
 	assert_int_equal(j->starts, 1 + j->parks);
 	j->state = ENDED;
+	j->rq.held_count = 0;
 	if (j->rq.job > WATCHED)
 		make_job(j->rq.job);
 	else
@@ -290,7 +335,7 @@ static void run(int seed)
 		lines[n] = line_new(n, seed);
 		rooms[n] = room_new(UINT64_MAX - 9);
 		facts[n] = world_node(n);
-		facts[n].cpus = 1000 * n;
+		facts[n].cpus = 1000 * cpus_of(n);
 	}
 	for (uint32_t i = 0; i < NODES * NODES; i++)
 		cut(1 + i / NODES, 1 + i % NODES, 0);
@@ -319,9 +364,22 @@ static void test_random_clusters(void **state)
 	assert_in_range(moves, 1, SEEDS * WATCHED);
 }
 
+/* All must start before any rule that counts in hours could help. */
+static void test_jobs_with_several_nodes(void **state)
+{
+	has_wide_jobs = true;
+	for (int seed = 1; seed <= SEEDS; seed++)
+		run(seed);
+	print_message("# %d parts\n", parts);
+	assert_true(parts > SEEDS * WATCHED / 2);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_random_clusters)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_random_clusters),
+		cmocka_unit_test(test_jobs_with_several_nodes),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
