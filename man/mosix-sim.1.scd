@@ -115,6 +115,10 @@ each node gets a random one.
 	The time limits of the jobs of *--swf*: *log* for the requested times (the default), *none*,
 	or a number _X_ for random limits of 1 to _X_ times the run time. No job is cut short.
 
+*--part-nodes* _N_
+	With *--swf*, up to _N_ nodes of a wide job start together, as with *mosix-run --nodes*. The
+	default is 1.
+
 ## Moves and starts
 
 *--move-fixed* _SECONDS_, *--bandwidth* _MIB/S_
@@ -250,8 +254,9 @@ time. *#* starts a comment.
 
 *--swf* reads the Standard Workload Format of the Parallel Workloads Archive. It uses each job's
 submission time, run time, processors, memory, requested time and user. It skips jobs that lack one
-of the first three, and records of partial runs. A job that is wider than a node becomes several
-parts, which start independently; it ends with its last part. Four policies run the log:
+of the first three, and records of partial runs. A job that is wider than *--part-nodes* nodes, or
+than the cluster, becomes several parts, which start independently; it ends with its last part. A
+part has the same number of CPUs on each of its nodes. Four policies run the log:
 
 *fcfs*
 	A central scheduler starts jobs in the order of their submission.
@@ -269,12 +274,15 @@ parts, which start independently; it ends with its last part. Four policies run 
 The cluster has up to 256 equal nodes (*--nodes*, *--cpus*, *--memory*). *--homes*, *--latency*,
 *--start-remote*, *--move-fixed* and *--bandwidth* apply to *ours*. Where the log has no sizes,
 *--job-memory* gives the memory per CPU that a move copies. Of the other settings, only
-*--estimates* and *--seed* have an effect.
+*--estimates*, *--part-nodes* and *--seed* have an effect.
 
 _slowdown_ is the mean bounded slowdown: the time from a job's submission to its end, divided by its
 run time or by 10 seconds if that is more, and at least 1. _parts_ is the same mean over all parts.
 _wait_ and _longest_ are the mean and the largest time in which a job did not run, and _widest_ is
 that mean for the jobs with the most processors. _messages_ counts those between nodes, per part.
+
+The JSON also has two shares of the cluster's CPU time up to the last end: jobs used _utilization_,
+and parts held _held\_idle_ while they waited for further nodes.
 
 # MODEL
 

@@ -64,6 +64,7 @@ struct sim_conf {
 	char trace[SIM_PATH_MAX]; /* jobs come from this file */
 	char swf[SIM_PATH_MAX];   /* compare queues on this log instead */
 	double estimates;         /* time limits are 1 to this many run times; or ESTIMATES_* */
+	uint32_t part_nodes;      /* the most nodes that a part of a job of the log has at once */
 	/* [moves] */
 	double move_fixed;     /* seconds */
 	double move_bandwidth; /* MiB/s */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* First come first served and EASY backfilling. Both place a job on the fullest node that fits. */
+/* First come first served and EASY backfilling. Both place a job on the fullest nodes that fit. */
 #include "sim/queue/central.h"
 
 #include <assert.h>
@@ -10,6 +10,7 @@
 /* The limit of jobs that have none. It is finite, so that they can still use spare CPUs. */
 #define DEFAULT_LIMIT_MS ((int64_t)SWF_RUN_MAX_S * 1000)
 
+/* A part on one of its nodes. */
 struct running {
 	int64_t limit_ms; /* the time by which the scheduler expects its end */
 	uint32_t part;
@@ -34,6 +35,11 @@ struct central {
 	uint32_t waiting_count;
 };
 
+static int nodes_of(const struct central *c, uint32_t part)
+{
+	return (int)c->w->parts[part].nodes;
+}
+
 static const struct need *need_of(const struct central *c, uint32_t part)
 {
 	return &c->w->parts[part].need;
@@ -53,52 +59,82 @@ static bool is_in_the_way(const struct central *c, const struct shadow *s, const
 	       !has_space(space_minus(c->then[node], need_space(need)), first);
 }
 
-/* Starts @part if it fits, and leaves the first job a node in @s, which may be NULL. */
-static bool try_start(struct central *c, uint32_t part, struct shadow *s)
+/* Returns false unless @part fits now, and leaves the first job its nodes in @s, if there is one.
+ */
+static bool choose_nodes(const struct central *c, uint32_t part, const struct shadow *s,
+			 bool is_chosen[SWF_NODES_MAX])
 {
 	const struct need *need = need_of(c, part);
-	struct running r = {limit_ms(c, need), part, -1};
+	int spare = s ? s->nodes - nodes_of(c, c->waiting[0]) : 0;
+
+	for (int left = nodes_of(c, part); left; left--) {
+		int best = -1;
+
+		for (int i = 0; i < c->node_count; i++) {
+			if (is_chosen[i] || !has_space(c->free[i], need) ||
+			    (s && !spare && is_in_the_way(c, s, need, i)))
+				continue;
+			if (best < 0 || c->free[i].cpus < c->free[best].cpus)
+				best = i;
+		}
+		if (best < 0)
+			return false;
+		is_chosen[best] = true;
+		spare -= s && is_in_the_way(c, s, need, best);
+	}
+	return true;
+}
+
+static void occupy(struct central *c, uint32_t part, int node, struct shadow *s)
+{
+	const struct need *need = need_of(c, part);
+	const struct running r = {limit_ms(c, need), part, node};
 	uint32_t at;
 
-	for (int i = 0; i < c->node_count; i++) {
-		if (!has_space(c->free[i], need) ||
-		    (s && s->nodes == 1 && is_in_the_way(c, s, need, i)))
-			continue;
-		if (r.node < 0 || c->free[i].cpus < c->free[r.node].cpus)
-			r.node = i;
-	}
-	if (r.node < 0)
-		return false;
 	if (s && r.limit_ms > s->at_ms) {
-		s->nodes -= is_in_the_way(c, s, need, r.node);
-		c->then[r.node] = space_minus(c->then[r.node], need_space(need));
+		s->nodes -= is_in_the_way(c, s, need, node);
+		c->then[node] = space_minus(c->then[node], need_space(need));
 	}
-	c->free[r.node] = space_minus(c->free[r.node], need_space(need));
-	c->end_ms[part] = c->now_ms + c->w->parts[part].run_ms;
+	c->free[node] = space_minus(c->free[node], need_space(need));
 	for (at = c->running_count++; at && c->running[at - 1].limit_ms > r.limit_ms; at--)
 		c->running[at] = c->running[at - 1];
 	c->running[at] = r;
+}
+
+static bool try_start(struct central *c, uint32_t part, struct shadow *s)
+{
+	bool is_chosen[SWF_NODES_MAX] = {0};
+
+	if (!choose_nodes(c, part, s, is_chosen))
+		return false;
+	for (int i = 0; i < c->node_count; i++)
+		if (is_chosen[i])
+			occupy(c, part, i, s);
+	c->end_ms[part] = c->now_ms + c->w->parts[part].run_ms;
 	return true;
 }
 
 static struct shadow find_shadow(struct central *c)
 {
 	const struct need *first = need_of(c, c->waiting[0]);
+	const int nodes = nodes_of(c, c->waiting[0]);
 	struct shadow s = {0};
 
 	memcpy(c->then, c->free, (size_t)c->node_count * sizeof(*c->then));
+	for (int i = 0; i < c->node_count; i++)
+		s.nodes += has_space(c->then[i], first);
 	for (uint32_t i = 0; i < c->running_count; i++) {
 		const struct running *r = &c->running[i];
 		struct space *then = &c->then[r->node];
 
-		if (s.nodes && r->limit_ms > s.at_ms)
+		if (s.nodes >= nodes && r->limit_ms > s.at_ms)
 			break;
 		s.nodes -= has_space(*then, first);
 		*then = space_plus(*then, need_space(need_of(c, r->part)));
 		s.nodes += has_space(*then, first);
 		s.at_ms = r->limit_ms;
 	}
-	assert(s.nodes);
+	assert(s.nodes >= nodes);
 	return s;
 }
 
@@ -139,7 +175,8 @@ static void advance(struct central *c, int64_t until_ms)
 static int simulate(const struct workload *w, uint32_t machines, bool backfills, struct outcome *o)
 {
 	_cleanup_free_ struct space *spaces = calloc(machines, 2 * sizeof(*spaces));
-	_cleanup_free_ struct running *running = calloc(w->count, sizeof(*running));
+	_cleanup_free_ struct running *running =
+		calloc(w->conf->nodes * (size_t)w->node.cpus, sizeof(*running));
 	_cleanup_free_ uint32_t *waiting = calloc(w->count, sizeof(*waiting));
 	struct central c = {
 		.w = w,
@@ -181,5 +218,20 @@ int central_easy(const struct workload *w, struct outcome *o)
 
 int central_easy_pooled(const struct workload *w, struct outcome *o)
 {
-	return simulate(w, 1, true, o);
+	_cleanup_free_ struct part *parts = calloc(w->count, sizeof(*parts));
+	struct workload pooled = *w;
+
+	if (!parts)
+		return -ENOMEM;
+	for (uint32_t i = 0; i < w->count; i++) {
+		struct part *p = &parts[i];
+
+		*p = w->parts[i];
+		p->need.cpus *= p->nodes;
+		p->need.memory_mib =
+			(uint32_t)MIN((uint64_t)p->need.memory_mib * p->nodes, UINT32_MAX);
+		p->nodes = 1;
+	}
+	pooled.parts = parts;
+	return simulate(&pooled, 1, true, o);
 }

@@ -25,7 +25,8 @@ struct score {
 	double slowdown, part_slowdown; /* means */
 	double wait_s, max_wait_s, widest_wait_s;
 	uint64_t moves;
-	double messages; /* per part */
+	double messages;   /* per part */
+	double used, held; /* shares of all CPU time until the last end */
 };
 
 struct comparison {
@@ -63,6 +64,7 @@ static struct score score(const struct comparison *c, const struct outcome *o)
 {
 	struct score s = {.moves = o->moves, .messages = (double)o->messages / c->w.count};
 	const double jobs = (double)c->log.count;
+	double work_s = 0, span_s = 1, capacity_s;
 
 	for (uint32_t job = 0, i = 0; job < c->log.count; job++) {
 		const struct swf_job *j = &c->log.jobs[job];
@@ -75,13 +77,18 @@ static struct score score(const struct comparison *c, const struct outcome *o)
 
 			s.part_slowdown += bounded_slowdown(lost_s, j->run_s) / c->w.count;
 			wait_s = fmax(wait_s, lost_s);
+			span_s = fmax(span_s, (double)o->end_ms[i] / 1000);
 		}
+		work_s += j->run_s * j->cpus;
 		s.slowdown += bounded_slowdown(wait_s, j->run_s) / jobs;
 		s.wait_s += wait_s / jobs;
 		s.max_wait_s = fmax(s.max_wait_s, wait_s);
 		if (j->cpus == c->widest_cpus)
 			s.widest_wait_s += wait_s / c->widest_jobs;
 	}
+	capacity_s = span_s * c->w.conf->nodes * (double)c->w.node.cpus;
+	s.used = work_s / capacity_s;
+	s.held = o->held_cpu_s / capacity_s;
 	return s;
 }
 
@@ -120,11 +127,12 @@ static void print_text(const struct comparison *c, FILE *out)
 
 static json_t *score_json(const char *name, const struct score *s)
 {
-	return json_pack("{s:s, s:f, s:f, s:{s:f, s:f, s:f}, s:I, s:f}", "policy", name,
+	return json_pack("{s:s, s:f, s:f, s:{s:f, s:f, s:f}, s:I, s:f, s:f, s:f}", "policy", name,
 			 "bounded_slowdown", s->slowdown, "bounded_slowdown_of_parts",
 			 s->part_slowdown, "wait_seconds", "mean", s->wait_s, "max", s->max_wait_s,
 			 "widest", s->widest_wait_s, "moves", (json_int_t)s->moves,
-			 "messages_per_part", s->messages);
+			 "messages_per_part", s->messages, "utilization", s->used, "held_idle",
+			 s->held);
 }
 
 static int print_json(const struct comparison *c, FILE *out)

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Simulates our queue event by event. Nodes are counted from 0 here, and from 1 in policy/. A log
- * has no priorities, so no job is ever parked.
+ * has no priorities, so no job is ever parked. A job with several nodes takes them as
+ * daemon/queue/parts.c does. The daemon's parts are called holds here.
  */
 #include "sim/queue/masterless.h"
 
 #include <assert.h>
 
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "policy/queue/line.h"
 #include "policy/queue/room.h"
 #include "policy/queue/tree.h"
@@ -16,13 +18,18 @@
 #define TICK_MIN_MS 1000
 #define TICK_MAX_MS 60000
 
+/* As in daemon/queue/. */
+#define HOLD_MS INT64_C(600000)
+#define HOLD_DOUBLINGS 10
+#define REST_MS 5000
+
 struct event {
 	struct tree link;
 	int64_t at_ms;
 	uint64_t serial;
-	enum { WISHES, OFFER, LEAVE } kind;
+	enum { WISHES, OFFER, LEAVE, LINE_UP } kind;
 	uint32_t from, to;
-	uint64_t job;       /* WISHES: uses the grant, or 0 */
+	uint64_t job;       /* WISHES: uses the grant, or 0; LINE_UP: asks for its next node */
 	struct grant grant; /* serial 0: none */
 	struct room_report report;
 	size_t wish_count;
@@ -34,6 +41,16 @@ struct stay {
 	int64_t from_ms, until_ms;
 	int64_t counted_ms; /* home knows of its use up to then */
 	bool is_leaving;
+	bool is_hold; /* on one of the job's other nodes */
+	bool is_idle; /* a hold whose job has not started */
+};
+
+/* A job at its home. */
+struct waiting {
+	struct line_job *in_line;
+	uint32_t *held; /* its nodes in the order of their grants, counted from 1; or NULL */
+	uint32_t held_count, overdue_holds;
+	int64_t hold_until_ms;
 };
 
 struct node {
@@ -53,7 +70,7 @@ struct world {
 	struct node nodes[SWF_NODES_MAX];
 	struct node_facts gossip[SWF_NODES_MAX]; /* the samples of the tick before the last */
 	struct holder holders[NEED_CPUS_MAX];    /* of the latest view */
-	struct line_job **waiting;               /* by part */
+	struct waiting *waiting;                 /* by part */
 	struct tree *events;
 	struct random random;
 	uint64_t serial;
@@ -66,6 +83,16 @@ struct world {
 static const struct part *part_of(const struct world *w, uint64_t job)
 {
 	return &w->w->parts[(uint32_t)job];
+}
+
+static struct waiting *waiting_of(const struct world *w, uint64_t job)
+{
+	return &w->waiting[(uint32_t)job];
+}
+
+static int64_t hold_ms(const struct waiting *j)
+{
+	return HOLD_MS << MIN(j->overdue_holds, HOLD_DOUBLINGS);
 }
 
 static int64_t to_ms(double seconds)
@@ -131,14 +158,15 @@ static struct room_view view_of(struct world *w, const struct node *n)
 		const struct stay *s = &n->stays[i];
 		const struct part *p = part_of(w, s->job);
 		const int64_t ran_ms =
-			p->run_ms - (w->outcome->end_ms[(uint32_t)s->job] - w->now_ms);
+			s->is_hold ? w->now_ms - s->from_ms - hold_ms(waiting_of(w, s->job))
+				   : p->run_ms - (w->outcome->end_ms[(uint32_t)s->job] - w->now_ms);
 
 		w->holders[i] = (struct holder){
 			.job = s->job,
 			.need = p->need,
 			.memory_mib = (uint32_t)need_space(&p->need).mib,
 			.here_ms = (uint32_t)MAX(0, MIN(w->now_ms - s->from_ms, UINT32_MAX)),
-			.can_move = true,
+			.can_move = p->nodes == 1,
 			.is_leaving = s->is_leaving,
 		};
 		if (p->need.limit_s)
@@ -168,10 +196,14 @@ static void count_stays(struct world *w, struct node *n)
 {
 	struct space used = {0};
 
-	for (size_t i = 0; i < n->stay_count; i++)
-		used = space_plus(used, need_space(&part_of(w, n->stays[i].job)->need));
+	n->self.runnable = 0;
+	for (size_t i = 0; i < n->stay_count; i++) {
+		const struct need *need = &part_of(w, n->stays[i].job)->need;
+
+		used = space_plus(used, need_space(need));
+		n->self.runnable += n->stays[i].is_idle ? 0 : need->cpus * 1000;
+	}
 	assert(used.cpus <= w->w->node.cpus && used.mib <= w->w->node.mib);
-	n->self.runnable = (uint32_t)used.cpus * 1000;
 	n->self.mem_free = n->self.mem_total - (uint32_t)used.mib;
 	n->self.jobs = (uint16_t)n->stay_count;
 	note_change(w);
@@ -181,7 +213,10 @@ static void count_stays(struct world *w, struct node *n)
 static void begin_stay(struct world *w, uint32_t node, uint64_t job, int64_t from_ms,
 		       int64_t run_ms)
 {
-	const struct stay s = {job, from_ms, from_ms + run_ms, w->now_ms, false};
+	const struct stay s = {.job = job,
+			       .from_ms = from_ms,
+			       .until_ms = from_ms + run_ms,
+			       .counted_ms = w->now_ms};
 	struct node *n = &w->nodes[node];
 
 	if (ARRAY_APPEND(n->stays, n->stay_capacity, n->stay_count, s) < 0)
@@ -189,6 +224,46 @@ static void begin_stay(struct world *w, uint32_t node, uint64_t job, int64_t fro
 	w->outcome->end_ms[(uint32_t)job] = s.until_ms;
 	count_stays(w, n);
 	post(w, &(struct event){.kind = LEAVE, .at_ms = s.until_ms, .to = node}, NULL);
+}
+
+/* Home asks for the next node when it hears that this hold runs. */
+static void begin_hold(struct world *w, uint32_t node, uint64_t job, int64_t from_ms)
+{
+	const struct stay s = {job,       from_ms,         INT64_MAX,
+			       w->now_ms, .is_hold = true, .is_idle = true};
+	const int64_t heard_ms =
+		from_ms + (node == part_of(w, job)->home ? 0 : to_ms(w->w->conf->latency));
+	struct node *n = &w->nodes[node];
+
+	if (ARRAY_APPEND(n->stays, n->stay_capacity, n->stay_count, s) < 0)
+		w->error = -ENOMEM;
+	count_stays(w, n);
+	post(w, &(struct event){.kind = LINE_UP, .at_ms = heard_ms, .job = job}, NULL);
+}
+
+/* @job starts or gives up, so its holds will end at @until_ms. */
+static void end_holds(struct world *w, uint64_t job, int64_t until_ms)
+{
+	struct waiting *j = waiting_of(w, job);
+
+	for (uint32_t i = 0; i < j->held_count; i++) {
+		const uint32_t node = j->held[i] - 1;
+		struct node *n = &w->nodes[node];
+
+		for (struct stay *s = n->stays; s < n->stays + n->stay_count; s++) {
+			if (s->job != job || !s->is_idle)
+				continue;
+			w->outcome->held_cpu_s += (double)(w->now_ms - s->from_ms) / 1000 *
+						  part_of(w, job)->need.cpus;
+			s->is_idle = false;
+			s->until_ms = until_ms;
+			post(w, &(struct event){.kind = LEAVE, .at_ms = until_ms, .to = node},
+			     NULL);
+		}
+		count_stays(w, n);
+	}
+	j->held_count = 0;
+	free(steal_ptr(j->held));
 }
 
 static void count_use(struct world *w, struct stay *s)
@@ -255,14 +330,72 @@ static void on_wishes(struct world *w, const struct event *e)
 	const bool is_new = e->wish_count && !n->has_wishes[e->from];
 
 	room_release(n->room, e->from + 1, e->grant.serial);
-	if (e->job)
+	if (e->job && waiting_of(w, e->job)->held_count < part_of(w, e->job)->nodes) {
+		begin_hold(w, e->to, e->job, w->now_ms + start_ms);
+	} else if (e->job) {
 		begin_stay(w, e->to, e->job, w->now_ms + start_ms, part_of(w, e->job)->run_ms);
+		end_holds(w, e->job, w->outcome->end_ms[(uint32_t)e->job]);
+	}
 	if (room_set_wishes(n->room, w->now_ms, e->from + 1, e->wishes, e->wish_count) < 0)
 		w->error = -ENOMEM;
 	n->has_wishes[e->from] = e->wish_count;
 	decide(w, e->to);
 	if (is_new)
 		send_offer(w, e->to, e->from, (struct grant){0});
+}
+
+static void line_up(struct world *w, uint64_t job)
+{
+	const struct part *p = part_of(w, job);
+	struct waiting *j = waiting_of(w, job);
+	const struct line_request rq = {
+		.job = job,
+		.need = p->need,
+		.since_ms = p->submit_ms,
+		.further_nodes = p->nodes - 1 - j->held_count,
+		.held = j->held,
+		.held_count = j->held_count,
+	};
+
+	j->in_line = line_add(w->nodes[p->home].line, &rq);
+	if (!j->in_line)
+		w->error = -ENOMEM;
+}
+
+static void take_grant(struct world *w, uint64_t job, uint32_t node)
+{
+	const struct part *p = part_of(w, job);
+	struct waiting *j = waiting_of(w, job);
+
+	line_remove(w->nodes[p->home].line, steal_ptr(j->in_line));
+	if (!j->held) {
+		j->held = calloc(p->nodes, sizeof(*j->held));
+		j->hold_until_ms = w->now_ms + hold_ms(j);
+	}
+	if (j->held)
+		j->held[j->held_count++] = node + 1;
+	else
+		w->error = -ENOMEM;
+}
+
+static void review_hold(struct world *w, uint64_t job)
+{
+	struct line *l = w->nodes[part_of(w, job)->home].line;
+	struct waiting *j = waiting_of(w, job);
+
+	if (!j->in_line || (w->now_ms < j->hold_until_ms && line_explain(l, j->in_line).node))
+		return;
+	j->overdue_holds += w->now_ms >= j->hold_until_ms;
+	line_remove(l, steal_ptr(j->in_line));
+	end_holds(w, job, w->now_ms + to_ms(w->w->conf->latency));
+	post(w, &(struct event){.kind = LINE_UP, .at_ms = w->now_ms + REST_MS, .job = job}, NULL);
+}
+
+static void on_line_up(struct world *w, uint64_t job)
+{
+	line_up(w, job);
+	note_change(w);
+	send_wishes(w, part_of(w, job)->home, NULL, 0);
 }
 
 static void on_offer(struct world *w, const struct event *e)
@@ -274,7 +407,7 @@ static void on_offer(struct world *w, const struct event *e)
 	if (e->grant.serial)
 		job = line_match(l, w->now_ms, e->from + 1, &e->grant);
 	if (job)
-		line_remove(l, w->waiting[(uint32_t)job]);
+		take_grant(w, job, e->from);
 	send_wishes(w, e->to, e, job);
 }
 
@@ -288,7 +421,7 @@ static void on_leave(struct world *w, uint32_t node)
 		if (s->until_ms > w->now_ms)
 			continue;
 		count_use(w, s);
-		w->ended += !s->is_leaving;
+		w->ended += !s->is_leaving && !s->is_hold;
 		*s = n->stays[--n->stay_count];
 	}
 	count_stays(w, n);
@@ -321,8 +454,11 @@ static void tick(struct world *w)
 
 		w->gossip[i] = n->sample;
 		n->sample = n->self;
-		for (size_t k = 0; k < n->stay_count; k++)
+		for (size_t k = 0; k < n->stay_count; k++) {
 			count_use(w, &n->stays[k]);
+			if (n->stays[k].is_idle)
+				review_hold(w, n->stays[k].job);
+		}
 		if (room_is_idle(n->room))
 			continue;
 		decide(w, i);
@@ -341,17 +477,8 @@ static uint32_t submit(struct world *w, uint32_t i)
 {
 	const struct part *first = &w->w->parts[i];
 
-	for (; i < w->w->count && w->w->parts[i].job == first->job; i++) {
-		const struct line_request rq = {
-			.job = (uint64_t)(first->home + 1) << 32 | i,
-			.need = w->w->parts[i].need,
-			.since_ms = w->now_ms,
-		};
-
-		w->waiting[i] = line_add(w->nodes[first->home].line, &rq);
-		if (!w->waiting[i])
-			w->error = -ENOMEM;
-	}
+	for (; i < w->w->count && w->w->parts[i].job == first->job; i++)
+		line_up(w, (uint64_t)(first->home + 1) << 32 | i);
 	note_change(w);
 	send_wishes(w, first->home, NULL, 0);
 	return i;
@@ -373,6 +500,8 @@ static void handle_event(struct world *w)
 		on_wishes(w, e);
 	else if (e->kind == OFFER)
 		on_offer(w, e);
+	else if (e->kind == LINE_UP)
+		on_line_up(w, e->job);
 	else
 		on_leave(w, e->to);
 	free(e);
@@ -420,7 +549,7 @@ static int set_up(struct world *w)
 		if (!n->line || !n->room)
 			return -ENOMEM;
 	}
-	w->waiting = calloc(w->w->count, sizeof(struct line_job *));
+	w->waiting = calloc(w->w->count, sizeof(*w->waiting));
 	return w->waiting ? 0 : -ENOMEM;
 }
 
@@ -443,6 +572,8 @@ int masterless_run(const struct workload *workload, struct outcome *o)
 		room_free(w->nodes[i].room);
 		free(w->nodes[i].stays);
 	}
+	for (uint32_t i = 0; w->waiting && i < workload->count; i++)
+		free(w->waiting[i].held);
 	free(w->waiting);
 	free(w);
 	return r;

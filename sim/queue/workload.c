@@ -18,6 +18,11 @@ static uint32_t draw_limit_s(const struct sim_conf *c, const struct swf_job *j,
 	return (uint32_t)ceil(fmin(fmax(limit_s, run_s), SWF_SECONDS_MAX));
 }
 
+static int64_t widest_part(const struct workload *w)
+{
+	return w->node.cpus * MIN(w->conf->part_nodes, w->conf->nodes);
+}
+
 static void add_parts(struct workload *w, const struct swf *log, uint32_t job,
 		      struct random *random)
 {
@@ -32,8 +37,11 @@ static void add_parts(struct workload *w, const struct swf *log, uint32_t job,
 	};
 
 	p.home = random_below(random, c->homes ? c->homes : c->nodes);
-	for (uint32_t left = j->cpus; left; left -= p.need.cpus) {
-		p.need.cpus = (uint32_t)MIN(left, w->node.cpus);
+	for (int64_t left = j->cpus; left > 0; left -= widest_part(w)) {
+		const int64_t cpus = MIN(left, widest_part(w));
+
+		p.nodes = (uint32_t)howmany(cpus, w->node.cpus);
+		p.need.cpus = (uint32_t)howmany(cpus, p.nodes);
 		p.need.memory_mib =
 			(uint32_t)fmin(ceil(p.need.cpus * j->kib_per_cpu / 1024), most_mib);
 		p.moved_mib = p.need.memory_mib ? p.need.memory_mib
@@ -50,7 +58,7 @@ int workload_make(const struct sim_conf *c, const struct swf *log, struct worklo
 	int64_t count = 0;
 
 	for (size_t i = 0; i < log->count; i++)
-		count += (log->jobs[i].cpus + w.node.cpus - 1) / w.node.cpus;
+		count += howmany(log->jobs[i].cpus, widest_part(&w));
 	if (count > SIM_JOBS_MAX)
 		return err_set(e, -E2BIG,
 			       "the jobs of the log have more than %u parts; raise --cpus",

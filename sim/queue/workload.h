@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The input that all queue policies get: equal nodes, and the jobs of a log. A job that is wider
- * than a node becomes several parts, which start independently of each other.
+ * than --part-nodes nodes, or than the cluster, becomes several parts, which start independently.
  */
 #ifndef MOSIX_SIM_QUEUE_WORKLOAD_H
 #define MOSIX_SIM_QUEUE_WORKLOAD_H
@@ -11,7 +11,8 @@
 #include "sim/queue/swf.h"
 
 struct part {
-	struct need need;
+	struct need need; /* on each of its nodes */
+	uint32_t nodes;
 	int64_t submit_ms, run_ms;
 	uint32_t job;       /* index in the log */
 	uint32_t home;      /* index of a node */
@@ -29,6 +30,7 @@ struct workload {
 struct outcome {
 	int64_t *end_ms; /* of each part */
 	uint64_t moves, messages;
+	double held_cpu_s; /* that parts held while they waited for further nodes */
 };
 
 /* Returns 0, or a negative errno with a message. */

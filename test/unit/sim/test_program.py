@@ -200,6 +200,29 @@ def queue_goal():
         assert got["ours"]["bounded_slowdown"] < got["easy"]["bounded_slowdown"] < got["fcfs"]["bounded_slowdown"], got
 
 
+def queue_nodes():
+    """The nodes of a part start together. The third job would delay the second, and the last ends in time."""
+    log = swf((0, 100, 2, 100, 1), (20, 100, 6, 100, 1), (40, 500, 2, 500, 1), (50, 20, 2, 20, 1))
+    got = queues(log, "--nodes 3 --cpus 2 --part-nodes 3")
+    assert got["fcfs"]["wait_seconds"] == {"mean": (80 + 160 + 150) / 4, "max": 160, "widest": 80}, got
+    for name in "easy", "easy-pooled", "ours":
+        waits = got[name]["wait_seconds"]
+        assert 80 <= waits["widest"] < 83 and 60 <= waits["mean"] < 62, got
+        assert abs(got[name]["utilization"] - 1840 / 700 / 6) < 0.01 and got[name]["held_idle"] < 0.001, got
+    for r in queues(swf((0, 100, 10, -1, 1)), "--nodes 3 --cpus 2 --part-nodes 9").values():
+        assert 100 <= r["wait_seconds"]["max"] < 103, r
+
+
+def queue_nodes_goal():
+    """Jobs have up to four of six nodes."""
+    draw = random.Random(1).random
+    users = [int(8 * draw()) for _ in range(600)]
+    log = swf(*((100 * i, 20 * 2 ** user * draw(), 2 ** int(6 * draw()), -1, user) for i, user in enumerate(users)))
+    got = queues(log, "--nodes 6 --cpus 8 --part-nodes 6")
+    assert got["ours"]["bounded_slowdown"] < got["easy"]["bounded_slowdown"], got
+    assert got["ours"]["held_idle"] < 0.01, got
+
+
 def log_forms():
     log = swf((0, 100, 2, -1, 1), (5, 0, 1, -1, -1), (7, -1, 1, -1, 1), (8, 5, -1, -1, 1))
     log += "5 9 -1 12.5 -1 -1 -1 2 10 -1 1 2\n5 9 -1 6 2 -1 -1 2 10 -1 2 2\n"
@@ -225,4 +248,4 @@ def log_errors():
 
 
 run_tests([report, charts, by_seed, large_window, line_ends, errors, queue_rivals, queue_parts, queue_goal,
-           log_forms, log_errors])
+           queue_nodes, queue_nodes_goal, log_forms, log_errors])
