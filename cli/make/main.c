@@ -135,11 +135,17 @@ static int set_nodes(const char *text, const Mosix__Reply *nodes)
  */
 static int check_daemon(const struct make_opts *o)
 {
-	_cleanup_(chan_freep) struct chan *c = NULL;
-	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
+	const Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_STATUS);
+	_cleanup_(msg_freep) Mosix__Reply *status = NULL, *nodes = NULL;
 	struct err e;
-	int r = o->nodes ? client_ask_nodes(&nodes, &e) : client_connect(&c, &e);
+	int r = client_ask_once(&q, &status, &e);
 
+	if (r == 0 && status->only_detached)
+		r = err_set(&e, -ENOTSUP,
+			    "this command runs inside a job, which can start only detached jobs; "
+			    "start that job with 'mosix-run --spread'");
+	if (r == 0 && o->nodes)
+		r = client_ask_nodes(&nodes, &e);
 	if (r < 0 && o->nodes)
 		return print_failure(e.text);
 	if (r < 0)

@@ -19,7 +19,8 @@ commands_work() {
 try "mosix-run, mosixctl, mosix-batch and mosix-make work inside the job" commands_work
 
 other_jobs_name_the_option() {
-	assert_match "$(family <<<'mosix-run mosixctl nodes')" "inside a job.*mosix-run --spread"
+	assert_match "$(family <<<'mosix-run mosix-run true')" "inside a job.*mosix-run --spread"
+	assert_match "$(family <<<'echo "all: ; @ls -d /" >Makefile; mosix-run mosix-make')" $'inside a job.*mosix-run --spread.*\n/$'
 }
 try "in another job they name --spread" other_jobs_name_the_option
 

@@ -113,13 +113,13 @@ where() {
 }
 places() {
 	cat >"$test_tmp/where.mk" <<-'MK'
-		place = ls /run/mosix/control.sock >/dev/null 2>&1 && echo home || echo job
+		place = ls /run/mosix/guest.sock >/dev/null 2>&1 && echo home || echo job
 		F := $(shell $(place))
 		line: ; @$(place)
 		function: ; @printf '%s\n' $(F) && :
 		plus: ; +@$(place)
 		sub: ; @$(MAKE) -s -f where.mk line
-		cheap: ; @test -e /run/mosix/control.sock && echo home || echo job
+		cheap: ; @test -e /run/mosix/guest.sock && echo home || echo job
 		shell: SHELL = /bin/bash
 		shell: ; @$(place)
 	MK
@@ -131,7 +131,7 @@ places() {
 	assert_eq "$(where -j2 plus)" home
 	assert_eq "$(where sub)" job
 	assert_eq "$(where -j2 sub)" job
-	assert_eq "$(on_n1 mosix-make --local 'mosix/c*sock' -s -f where.mk line)" home
+	assert_eq "$(on_n1 mosix-make --local 'mosix/g*sock' -s -f where.mk line)" home
 	assert_eq "$(on_n1 mosix-make --local 'something else' -s -f where.mk line)" job
 	on_n1 env MOSIX_CONTROL=/run/nothing mosix-make -f where.mk line >"$test_tmp/out" 2>"$test_tmp/err"
 	assert_eq "$(cat "$test_tmp/out")" home
