@@ -130,8 +130,16 @@ static void make_job(uint64_t number)
 static struct room_view view_of(uint32_t node)
 {
 	static struct holder holders[JOBS];
-	struct room_view v = {now_ms, &facts[node], facts + 1, NODES,   0,
-			      JOBS,   MIB,          MIB,       holders, 0};
+	struct room_view v = {
+		.now_ms = now_ms,
+		.self = &facts[node],
+		.nodes = facts + 1,
+		.node_count = NODES,
+		.guest_places = JOBS,
+		.memory_mib = MIB,
+		.free_memory_mib = MIB,
+		.holders = holders,
+	};
 	uint32_t cpus = 0;
 
 	for (const struct job *j = jobs + 1; j <= jobs + JOBS; j++) {
