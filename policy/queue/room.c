@@ -344,7 +344,7 @@ static bool is_before(const struct entry *a, const struct entry *b, int64_t now_
 /* An early head may be waiting for a node that @e holds, so @e must not wait for that head. */
 static bool passes(const struct entry *e, const struct entry *head, int64_t now_ms)
 {
-	return is_before(e, head, now_ms) || (e->wish.resumes && !head->wish.count);
+	return !head || is_before(e, head, now_ms) || (e->wish.resumes && !head->wish.count);
 }
 
 static bool has_cards(const struct room_view *v, uint64_t cards, const struct need *need)
