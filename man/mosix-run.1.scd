@@ -396,7 +396,8 @@ The program starts on one of the nodes, once the job has them all. On each other
 _part_, in which *mosix-rsh*(1) runs commands; Open MPI and MPICH do so by themselves. If a part ends
 or its node dies, the whole job is lost.
 
-The job takes its nodes one by one, and these stand idle until it has the last.
+While the job waits, its nodes start few of the jobs behind it. Give your jobs a *--time-limit*, so
+that short ones can fill such gaps.
 
 # DESCRIPTORS
 
