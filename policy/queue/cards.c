@@ -3,6 +3,7 @@
 #include "policy/queue/cards.h"
 
 #include <ctype.h>
+#include <string.h>
 
 static bool is_in_word(const char *p)
 {
@@ -40,15 +41,31 @@ uint64_t cards_of_model(const struct cards *c, const char *pattern)
 	return found;
 }
 
+static bool has_same_maker(const char *a, const char *b)
+{
+	const size_t len = strcspn(a, " ");
+
+	return len == strcspn(b, " ") && !strncmp(a, b, len);
+}
+
 uint64_t cards_choose(const struct cards *c, uint64_t free, const struct need *need)
 {
 	uint64_t left = need->gpus ? free & cards_of_model(c, need->gpu_model) : 0;
-	const uint64_t all = left;
 
-	for (uint32_t i = 0; i < need->gpus; i++) {
-		if (!left)
-			return 0;
-		left &= left - 1;
+	while (left) {
+		const unsigned int first = (unsigned int)__builtin_ctzll(left);
+		uint64_t chosen = 0;
+		uint32_t count = 0;
+
+		for (unsigned int slot = first; slot < CARDS_MAX; slot++) {
+			if (!(left >> slot & 1) ||
+			    !has_same_maker(c->models[first], c->models[slot]))
+				continue;
+			chosen |= UINT64_C(1) << slot;
+			if (++count == need->gpus)
+				return chosen;
+		}
+		left &= ~chosen;
 	}
-	return all & ~left;
+	return 0;
 }

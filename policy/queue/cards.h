@@ -23,7 +23,10 @@ struct cards {
  * "rtx3090" finds "GeForce RTX 3090", but "a10" finds no "A100". "" finds all. @c may be NULL.
  */
 uint64_t cards_of_model(const struct cards *c, const char *pattern);
-/* Returns as many cards among @free as @need asks for, or 0 if they are too few. */
+/*
+ * Returns as many cards among @free as @need asks for, or 0 if they are too few. No program uses
+ * two makers at once, so the models of these cards begin with the same word.
+ */
 uint64_t cards_choose(const struct cards *c, uint64_t free, const struct need *need);
 
 #endif

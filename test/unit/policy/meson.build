@@ -16,6 +16,7 @@ unit_tests += {
   'policy_programs': [[], [dep_policy]],
   'policy_queue': [[], [dep_policy]],
   'policy_reconcile': [[], [dep_policy]],
+  'policy_cards': [[], [dep_policy]],
   'policy_room': [[], [dep_policy]],
   'policy_share': [[], [dep_policy]],
   'policy_shortage': [[], [dep_policy]],

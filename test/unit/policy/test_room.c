@@ -281,6 +281,64 @@ static void test_moves_only_if_all_fit(void **state)
 	assert_int_equal(action.node, 2);
 }
 
+static const struct cards cards = {7, {"NVIDIA T4", "NVIDIA A100", "NVIDIA A100"}};
+
+/* Lets the job of the last grant start, and returns its GPUs. */
+static uint64_t take_cards(void)
+{
+	const struct grant *g = &action.grant;
+	const uint64_t taken = room_cards(room, &view, action.node, g->serial, &g->need);
+
+	assert_true(room_release(room, action.node, g->serial));
+	view.held_cards |= taken;
+	return taken;
+}
+
+static void test_cards_by_model(void **state)
+{
+	assert_int_equal(capacity(2, WISH(1, .cpus = 1, .gpus = 1)), 0);
+	view.cards = &cards;
+	assert_int_equal(capacity(2, WISH(1, .cpus = 1, .gpus = 1)), 3);
+	assert_int_equal(capacity(2, WISH(1, .cpus = 2, .gpus = 1)), 2);
+	assert_int_equal(capacity(2, WISH(1, .cpus = 1, .gpus = 2)), 1);
+	assert_int_equal(capacity(2, WISH(1, .cpus = 1, .gpus = 1, .gpu_model = "a100")), 2);
+	assert_int_equal(capacity(2, WISH(1, .cpus = 1, .gpus = 2, .gpu_model = "t4")), 0);
+	view.held_cards = 2;
+	assert_int_equal(capacity(2, WISH(1, .cpus = 1, .gpus = 1, .gpu_model = "a100")), 1);
+	assert_int_equal(room_report(room, &view).free_cards, 5);
+}
+
+static void test_granted_cards_are_kept(void **state)
+{
+	const struct need all = {.cpus = 1, .gpus = 3}, two = {.cpus = 1, .gpus = 2};
+	const struct cards fewer = {6, {"", "NVIDIA A100", "NVIDIA A100"}};
+
+	view.cards = &cards;
+	wish(2, WISH(1, .cpus = 1, .gpus = 1));
+	assert_int_equal(granted(), 1);
+	/* These are starts whose grants a restart has voided. */
+	assert_int_equal(room_cards(room, &view, 3, action.grant.serial, &all), 0);
+	assert_int_equal(room_cards(room, &view, 3, action.grant.serial, &two), 6);
+	view.cards = &fewer;
+	assert_int_equal(take_cards(), 0);
+}
+
+static void test_many_cards_do_not_starve(void **state)
+{
+	view.cards = &cards;
+	view.held_cards = 2;
+	reserve(WISH(1, .cpus = 4, .gpus = 2, .gpu_model = "a100"));
+	assert_int_equal(granted(), 0);
+	view.now_ms += 60000;
+	assert_int_equal(capacity(2, WISH(2, .cpus = 1, .gpus = 1, .gpu_model = "a100")), 0);
+	assert_int_equal(capacity(2, WISH(2, .cpus = 1, .gpus = 1)), 1);
+	assert_int_equal(capacity(2, WISH(2, .cpus = 1)), 4);
+	view.held_cards = 0;
+	wish(2, WISH(2, .cpus = 1, .gpus = 1));
+	assert_int_equal(granted(), 1);
+	assert_int_equal(take_cards(), 6);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -300,6 +358,9 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(test_backs_off_and_tries_others, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_moves_only_if_all_fit, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_cards_by_model, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_granted_cards_are_kept, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_many_cards_do_not_starve, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
