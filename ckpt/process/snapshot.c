@@ -30,6 +30,7 @@ struct holdings {
 struct job_process {
 	struct snapshot *snapshot;
 	pid_t pid, inner_pid;
+	bool hides_files;
 	struct holdings of_kind[KINDS];
 	struct proc_mapping *mappings;
 	size_t mapping_count, mapping_capacity;
@@ -123,10 +124,23 @@ void snapshot_show_hidden(struct snapshot *s)
 		s->shows_hidden = true;
 }
 
+void snapshot_hide_containers(struct snapshot *s, pid_t init)
+{
+	const ino_t usual = tasks_namespace(init, "mnt");
+
+	for (size_t i = 0; s && usual && i < s->count; i++) {
+		const ino_t own = tasks_namespace(s->processes[i].pid, "mnt");
+
+		s->processes[i].hides_files = own && own != usual;
+	}
+}
+
 static bool is_hidden(struct holding *h)
 {
 	struct statx st;
 
+	if (h->process->hides_files && holding_is(h, "/"))
+		return true;
 	if (!hidden.count || h->process->snapshot->shows_hidden || h->kind != HOLDS_DESCRIPTOR ||
 	    !holding_stat(h, &st))
 		return false;

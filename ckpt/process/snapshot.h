@@ -72,6 +72,11 @@ int snapshot_error(const struct snapshot *s);
 void snapshot_hide(const struct carried_file *files, size_t count);
 /* Exempts @s from that, for a search of the others who have a file open. */
 void snapshot_show_hidden(struct snapshot *s);
+/*
+ * Lets the walks of @s skip the files of processes that have other mounts than @init. These may lie
+ * on the job's own FUSE server, and an overlay makes even root wait for that.
+ */
+void snapshot_hide_containers(struct snapshot *s, pid_t init);
 bool snapshot_has_process(const struct snapshot *s, pid_t pid);
 
 /* A walk begins with NULL: `for (struct holding *h = NULL; snapshot_next(s, kinds, &h);)`. */

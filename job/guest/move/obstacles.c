@@ -162,6 +162,7 @@ static int find_while_running(const struct job_copy *c, enum carriable_scope sco
 		return 0;
 	/* Processes come and go while the job runs, so only a repeated finding refuses a move. */
 	later = snapshot_take(job->cgroup);
+	snapshot_hide_containers(later, job->init);
 	carriable_find(&ret->carried, scope, later, c->spec, deputy_fds_pid());
 	return find_lasting(job, later, ret);
 }
@@ -239,6 +240,7 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	if (r < 0)
 		return r;
 	s = snapshot_take(c->cgroup);
+	snapshot_hide_containers(s, c->init); /* their namespaces keep the job anyway */
 	if (!find_carried(c, q, s, &ret->carried, &why))
 		return refuse(&why, ret);
 	find_harm(&job, s, ret);
