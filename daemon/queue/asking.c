@@ -125,7 +125,8 @@ static void update_node(struct node *n)
 		facts.flags |= NODE_LESSER_CPU;
 	if (clock_ms() < a->paused_until_ms || line_set_node(line, &facts) < 0)
 		return;
-	if (facts.flags & NODE_HAS_GPUS && node_info(n)) {
+	/* Without a link, the node may have other cards by now. */
+	if (facts.flags & NODE_HAS_GPUS && node_is_linked(n) && node_info(n)) {
 		struct cards cards;
 
 		cards_from_wire(node_info(n), &cards);

@@ -152,7 +152,7 @@ static bool may_have_gpus(const struct node *n, const struct need *need)
 
 	if (!need->gpus)
 		return true;
-	if (!node_info(n))
+	if (!node_info(n) || (!node_is_linked(n) && !node_info(n)->n_gpus))
 		return !gossip_io_facts(n, &f) || !f.cpus || f.flags & NODE_HAS_GPUS;
 	cards_from_wire(node_info(n), &cards);
 	return cards_choose(&cards, UINT64_MAX, need) != 0;
