@@ -33,6 +33,7 @@
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/former_nodes.h"
 #include "daemon/cluster/gossip/gossip_io.h"
+#include "daemon/cluster/gpu_watch.h"
 #include "daemon/cluster/identity.h"
 #include "daemon/cluster/link_room.h"
 #include "daemon/cluster/listener.h"
@@ -89,6 +90,7 @@ static int read_node_info(struct mosixd *d, struct err *e)
 	r = node_info_read(&d->own_info, self->number, self->name, e);
 	if (r < 0)
 		return r;
+	gpu_watch_start(d);
 	if (d->own_info->criu_problem)
 		log_warn("Jobs cannot move to or from this node: %s", d->own_info->criu_problem);
 	return 0;
@@ -213,6 +215,7 @@ void mosixd_free(struct mosixd *d)
 	metrics_free(d);
 	load_history_free();
 	criu_watch_stop(d);
+	gpu_watch_stop(d);
 	msg_free(d->own_info);
 	config_done(&d->config);
 }
@@ -274,6 +277,7 @@ int mosixd_reload(struct mosixd *d, struct err *e)
 	replacements_hurry();
 	guest_pool_renew(d);
 	criu_watch_ask_again();
+	gpu_watch_look_again();
 	if (r < 0)
 		snprintf(status, sizeof(status), "The configuration was not reloaded: %s", e->text);
 	if (r < 0)

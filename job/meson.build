@@ -11,7 +11,8 @@ lib_link = static_library('job-link',
 dep_link = declare_dependency(link_with: lib_link, include_directories: root_inc)
 
 lib_job = static_library('job',
-  'container/container.c', 'container/node_devices.c',
+  'container/container.c', 'container/node_devices.c', 'container/driver_files.c',
+  'gpus/discovery.c', 'gpus/driver.c', 'gpus/ld_cache.c',
   'container/container_start.c', 'container/job_spec.c', 'init/spec.c', 'container/home_mounts.c', 'container/stdio_ends.c',
   'container/stdio_move.c', 'container/terminal.c', 'container/usage.c', 'container/network.c',
   'container/memory_use.c',

@@ -35,6 +35,7 @@ struct job_counts {
 	unsigned int copies;          /* copies on this node, of any home */
 	unsigned int foreign_copies;  /* live copies of other homes' jobs */
 	unsigned int waiting, parked; /* jobs of this home */
+	unsigned int free_gpus;       /* of this node */
 };
 
 /* The callbacks of one part. Members that the part does not need stay NULL. */

@@ -19,6 +19,7 @@
 #include "common/log.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
+#include "common/system/kernel_file.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/jobs_cgroup.h"
@@ -109,6 +110,27 @@ void copy_cgroup(const struct copy *c, char *ret, size_t size)
 		*ret = '\0';
 }
 
+/* A copy is reported as ended even if a process of it hangs in the kernel, as in a GPU's driver. */
+static bool has_processes(const struct copy *c)
+{
+	char group[CGROUP_PATH_MAX + 64], events[256];
+
+	copy_cgroup(c, group, sizeof(group));
+	if (!kernel_file_read(group, "cgroup.events", events, sizeof(events)))
+		return path_exists(group);
+	return kernel_file_number(events, "populated") != 0;
+}
+
+uint64_t copies_held_cards(const struct mosixd *d)
+{
+	uint64_t held = 0;
+
+	for (const struct copy *c = d->copies->table; c; c = c->hh.next)
+		if (c->cards && (c->state != MOSIX__GUEST_STATE__GUEST_ENDED || has_processes(c)))
+			held |= c->cards;
+	return held;
+}
+
 static int repair_calls(void *cgroup)
 {
 	struct call_waits none = {0};
@@ -133,7 +155,7 @@ int copy_thaw(const struct copy *c)
 	return thawed;
 }
 
-void copy_write_record(const struct copy *c)
+int copy_write_record(const struct copy *c)
 {
 	Mosix__GuestRecord m = MOSIX__GUEST_RECORD__INIT;
 	const Mosix__Need need = need_to_wire(&c->need);
@@ -156,11 +178,10 @@ void copy_write_record(const struct copy *c)
 	m.name = (char *)c->name;
 	m.command = (char *)c->command;
 	r = journal_write(JOURNAL_GUESTS, copy_title(c), &m.base);
-	/*
-	 * Not fatal: a guest identifies its copy when it reconnects. Only the description is lost.
-	 */
+	/* A guest identifies its copy when it reconnects. Only the description is lost. */
 	if (r < 0)
 		log_warn("Cannot write the record of copy %s: %s", copy_title(c), strerror(-r));
+	return r;
 }
 
 int copy_send(struct copy *c, uint16_t type, const ProtobufCMessage *m)

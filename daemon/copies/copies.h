@@ -22,6 +22,8 @@
 #define JOB_CLASS_MAX 7u
 /* The most nodes that a user may list as allowed for a job. */
 #define JOB_NODES_MAX 4096u
+/* A copy whose record is lost may have any GPU, until its guest has said which. */
+#define CARDS_UNKNOWN UINT64_MAX
 
 struct conn;
 struct mosixd;
@@ -89,7 +91,7 @@ struct copy {
 	bool detached;      /* no deputy waits for it */
 	uint32_t uid;
 	struct need need;    /* as declared; known from the start, and after a restart */
-	uint64_t cards;      /* its GPUs (policy/queue/cards.h) */
+	uint64_t cards;      /* its GPUs (policy/queue/cards.h), or CARDS_UNKNOWN */
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	bool has_scratch;    /* see scratch.h */
 	char name[64];
@@ -119,6 +121,8 @@ unsigned int copies_count(struct mosixd *d);
 unsigned int copies_count_foreign(struct mosixd *d);
 /* True if the queue counts the CPUs and memory of @c as taken. */
 bool copy_holds_room(const struct copy *c);
+/* Returns the GPUs that some process of a job may still use. */
+uint64_t copies_held_cards(const struct mosixd *d);
 /* Returns the copy whose guest is @pid or whose cgroup contains @pid, or NULL. */
 struct copy *copies_find_pid(struct mosixd *d, pid_t pid);
 /* Starts a guest for a new copy. Returns 0, or a negative errno with @e set. */
@@ -131,8 +135,8 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 void copy_set_state(struct copy *c, Mosix__GuestState state);
 /* Sends @m to the copy's guest. Returns a negative errno while the guest is disconnected. */
 int copy_send(struct copy *c, uint16_t type, const ProtobufCMessage *m);
-/* Writes the copy's journal record. Logs a failure. */
-void copy_write_record(const struct copy *c);
+/* Writes the copy's journal record. Logs a failure, and returns its negative errno. */
+int copy_write_record(const struct copy *c);
 /* Writes the job's command line to @ret, truncated to @size. */
 void spec_command(const Mosix__JobSpec *spec, char *ret, size_t size);
 

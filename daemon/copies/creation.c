@@ -139,7 +139,8 @@ static void take_description(struct copy *c, const Mosix__JobSpec *spec)
 {
 	c->uid = spec->uid;
 	c->need = need_of_spec(spec);
-	c->cards = spec->cards;
+	/* Only a start has its cards from this node's room. */
+	c->cards = c->state == MOSIX__GUEST_STATE__GUEST_STARTING ? spec->cards : 0;
 	c->detached = spec->detach;
 	c->start_time = (uint64_t)time(NULL);
 	snprintf(c->name, sizeof(c->name), "%s", spec->name ? spec->name : "");
@@ -196,7 +197,7 @@ static void list_restricted_trees(const struct copy *c, const Mosix__JobSpec *sp
 static bool is_plain_start(const struct copy *c, const Mosix__JobSpec *spec)
 {
 	return c->state == MOSIX__GUEST_STATE__GUEST_STARTING && !spec->restore_file &&
-	       !spec->network && !spec->spread && !spec->split && !spec->resident &&
+	       !spec->network && !spec->spread && !spec->split && !spec->resident && !c->cards &&
 	       (!spec->parent || jobid_home(c->key.job) == jobid_home(spec->parent));
 }
 
@@ -237,8 +238,13 @@ static void list_own_trees(const struct copy *c, const Mosix__JobSpec *spec, Mos
 
 static int assign_guest(struct copy *c, Mosix__GuestAssign m)
 {
-	char group[CGROUP_PATH_MAX + 64];
+	const Mosix__NodeInfo *info = c->d->own_info;
+	char group[CGROUP_PATH_MAX + 64], *gpus[CARDS_MAX];
 
+	m.gpus = gpus;
+	for (size_t i = 0; i < info->n_gpus; i++)
+		if (c->cards >> info->gpus[i]->slot & 1)
+			gpus[m.n_gpus++] = info->gpus[i]->device;
 	copy_cgroup(c, group, sizeof(group));
 	m.has_job = m.has_gen = m.has_log_level = true;
 	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
@@ -344,6 +350,10 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 	r = c->in_user_cgroup ? user_cgroup_prepare(d, c->uid, e) : 0;
 	if (r == 0)
 		r = take_guest(c, spec, e);
+	/* The next daemon must know of its cards before the job can have them. */
+	if (r == 0 && copy_write_record(c) < 0 && c->cards)
+		r = err_set(e, -EAGAIN, "%s cannot record who has its GPUs; is its /run full?",
+			    node_title(d, d->config.self));
 	if (r < 0) {
 		process_kill(&c->process);
 		process_reap(&c->process);
@@ -352,7 +362,6 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 		copy_drop(c);
 		return r;
 	}
-	copy_write_record(c);
 	copy_watch_guest(c);
 	*ret = c;
 	return 0;

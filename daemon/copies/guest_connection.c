@@ -341,6 +341,8 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 		process_close(&p);
 		return -EPERM;
 	}
+	if (!c->cards || c->cards == CARDS_UNKNOWN)
+		c->cards = m->cards;
 	set_process(c, &p);
 	/* The hello may tell of the job's end. The guest dials again; other jobs must not wait. */
 	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED && copy_log_must_wait(c, true)) {

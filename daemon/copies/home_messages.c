@@ -110,7 +110,8 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	if (c || FAIL_POINT("daemon/start/arrived") < 0)
 		return 0;
 	m->spec->cards = 0;
-	r = m->grant ? ASK(d, take_room, d, from, m->spec, m->grant, &e) : 0;
+	if (m->grant || (m->spec->queue && m->spec->queue->gpus))
+		r = ASK(d, take_room, d, from, m->spec, m->grant, &e);
 	if (r == 0)
 		r = copies_check_room(d, from, m->spec->uid, &e);
 	if (r == 0 && m->placed)

@@ -74,6 +74,7 @@ static void recover_cgroup(struct mosixd *d, const char *name, uint32_t uid)
 			return;
 		c->inherited = true;
 		c->uid = uid;
+		c->cards = CARDS_UNKNOWN;
 		log_warn("Copy %s has a control group but no record", copy_title(c));
 		copy_await_guest(c);
 	}

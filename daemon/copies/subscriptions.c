@@ -34,6 +34,10 @@ static void on_sampled(struct mosixd *d)
 
 static void count_copies(struct mosixd *d, struct job_counts *counts)
 {
+	const uint64_t held = d->own_info->n_gpus ? copies_held_cards(d) : 0;
+
+	for (size_t i = 0; i < d->own_info->n_gpus; i++)
+		counts->free_gpus += !(held >> d->own_info->gpus[i]->slot & 1);
 	counts->copies = copies_count(d);
 	counts->foreign_copies = copies_count_foreign(d);
 }

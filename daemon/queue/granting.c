@@ -20,6 +20,8 @@
 #include "daemon/copies/need.h"
 #include "daemon/memory/budget.h"
 #include "daemon/memory/park_request.h"
+#include "daemon/queue/variables.h"
+#include "job/gpus/discovery.h"
 #include "job/link/pull_text.h"
 #include "policy/queue/room.h"
 
@@ -72,18 +74,14 @@ static int make_view(struct mosixd *d, struct room_view *ret)
 	const uint32_t guests_max = d->admin.block ? 0 : d->config.conf.guests_max;
 	const uint32_t guests = copies_count_foreign(d);
 	struct balance_view cluster;
-	uint64_t held_cards = 0;
 	size_t count = 0;
 
 	if (balancer_view_short(d, &cluster) < 0 ||
 	    ARRAY_RESERVE(holders, holders_max, (size_t)copies_count(d) + 1) < 0)
 		return -ENOMEM;
-	for (const struct copy *c = copies_first(d); c; c = c->hh.next) {
+	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
 		if (copy_holds_room(c))
 			holders[count++] = describe_holder(c, cluster.off);
-		if (c->state != MOSIX__GUEST_STATE__GUEST_ENDED)
-			held_cards |= c->cards;
-	}
 	cards_from_wire(d->own_info, &cards);
 	*ret = (struct room_view){.now_ms = cluster.now_ms,
 				  .self = cluster.self,
@@ -96,7 +94,7 @@ static int make_view(struct mosixd *d, struct room_view *ret)
 				  .holders = holders,
 				  .holder_count = count,
 				  .cards = &cards,
-				  .held_cards = held_cards};
+				  .held_cards = copies_held_cards(d)};
 	return 0;
 }
 
@@ -288,6 +286,14 @@ int granting_on_request(struct mosixd *d, uint32_t from, const Mosix__RoomReques
 	return r;
 }
 
+static bool has_nvidia(const Mosix__NodeInfo *info, uint64_t cards)
+{
+	for (size_t i = 0; i < info->n_gpus; i++)
+		if (cards >> info->gpus[i]->slot & 1)
+			return gpu_is_nvidia(info->gpus[i]->device);
+	return false;
+}
+
 int granting_take_room(struct mosixd *d, uint32_t home, Mosix__JobSpec *spec, uint64_t grant,
 		       struct err *e)
 {
@@ -299,9 +305,11 @@ int granting_take_room(struct mosixd *d, uint32_t home, Mosix__JobSpec *spec, ui
 	spec->cards = spec->has_cards ? room_cards(room, &v, home, grant, &need) : 0;
 	has_room = room_release(room, home, grant) ||
 		   (make_view(d, &v) == 0 && room_admits(room, &v, &need));
-	if (has_room && (!need.gpus || spec->cards))
-		return 0;
-	return err_set(e, -EAGAIN, "%s " PULL_NO_ROOM, node_title(d, d->config.self));
+	if (!has_room || (need.gpus && !spec->cards))
+		return err_set(e, -EAGAIN, "%s " PULL_NO_ROOM, node_title(d, d->config.self));
+	if (spec->cards && variables_set_gpus(spec, has_nvidia(d->own_info, spec->cards)) < 0)
+		return err_sys(e, -ENOMEM, "cannot tell the job its GPUs");
+	return 0;
 }
 
 void granting_count(struct mosixd *d, uint32_t *memory_mib)

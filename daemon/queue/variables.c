@@ -14,6 +14,8 @@
 #include "common/config/settings.h"
 #include "common/job_id.h"
 #include "daemon/cluster/nodes.h"
+#include "job/gpus/driver.h"
+#include "policy/queue/cards.h"
 
 /* @prefix is "NAME=". */
 static void unset(Mosix__JobSpec *s, const char *prefix)
@@ -57,6 +59,7 @@ int variables_set(Mosix__JobSpec *s)
 
 	if (r == 0)
 		r = set_number(s, "MOSIX_CPUS=", q->cpus);
+	unset(s, "MOSIX_GPUS=");
 	unset(s, "MOSIX_MEMORY_MIB=");
 	if (r == 0 && s->memory_hint)
 		r = set_number(s, "MOSIX_MEMORY_MIB=", s->memory_hint >> 20);
@@ -67,6 +70,49 @@ int variables_set(Mosix__JobSpec *s)
 	if (r == 0 && q->tries)
 		r = set_number(s, "MOSIX_RESTARTS=", q->tries);
 	return r;
+}
+
+/* Puts @folder first into a search path, which is @usual if the job has none. */
+static int prepend(Mosix__JobSpec *s, const char *prefix, const char *folder, const char *usual)
+{
+	_cleanup_free_ char *value = NULL;
+	int len = (int)strlen(usual);
+
+	for (size_t i = s->n_envp; i-- > 0;) {
+		if (s->envp[i].len < strlen(prefix) ||
+		    memcmp(s->envp[i].data, prefix, strlen(prefix)) != 0)
+			continue;
+		usual = (const char *)s->envp[i].data + strlen(prefix);
+		len = (int)(s->envp[i].len - strlen(prefix));
+	}
+	if (asprintf(&value, "%s%s%.*s", folder, len ? ":" : "", len, usual) < 0)
+		return -ENOMEM;
+	return set(s, prefix, value);
+}
+
+/* The libraries number only the cards that they can open, so each job counts from 0. */
+int variables_set_gpus(Mosix__JobSpec *s, bool is_nvidia)
+{
+	static const char *const stale[] = {
+		"CUDA_VISIBLE_DEVICES=", "NVIDIA_VISIBLE_DEVICES=", "ROCR_VISIBLE_DEVICES=",
+		"HIP_VISIBLE_DEVICES=", "GPU_DEVICE_ORDINAL="};
+	const unsigned int count = (unsigned int)__builtin_popcountll(s->cards);
+	char list[3 * CARDS_MAX] = "0";
+	int r = set_number(s, "MOSIX_GPUS=", count);
+
+	for (size_t i = 0; i < ARRAY_SIZE(stale); i++)
+		unset(s, stale[i]);
+	for (unsigned int i = 1; i < count; i++)
+		snprintf(list + strlen(list), sizeof(list) - strlen(list), ",%u", i);
+	if (r < 0 || !is_nvidia)
+		return r < 0 ? r : set(s, "ROCR_VISIBLE_DEVICES=", list);
+	r = set(s, "CUDA_VISIBLE_DEVICES=", list);
+	if (r == 0)
+		r = set(s, "CUDA_DEVICE_ORDER=", "PCI_BUS_ID");
+	if (r == 0)
+		r = prepend(s, "PATH=", DRIVER_BIN_IN_JOB, "/usr/bin:/bin");
+	/* The job loses its own ld.so.cache when ldconfig replaces home's. */
+	return r < 0 ? r : prepend(s, "LD_LIBRARY_PATH=", DRIVER_LIB_IN_JOB, "");
 }
 
 int variables_set_part(Mosix__JobSpec *s, const char *key)

@@ -3,13 +3,17 @@
 #ifndef MOSIX_DAEMON_QUEUE_VARIABLES_H
 #define MOSIX_DAEMON_QUEUE_VARIABLES_H
 
+#include <stdbool.h>
+
 #include "proto/mosix.pb-c.h"
 
 struct node;
 
 /* Replaces any that the caller has inherited from another job. Returns 0 or -ENOMEM. */
 int variables_set(Mosix__JobSpec *s);
-/* The same for a part (parts.h), whose mosix-rshd gets the @key of its job. */
+/* On the job's node: leads it to its GPUs and their driver. Returns the same. */
+int variables_set_gpus(Mosix__JobSpec *s, bool is_nvidia);
+/* Like variables_set(), for a part (parts.h), whose mosix-rshd gets the @key of its job. */
 int variables_set_part(Mosix__JobSpec *s, const char *key);
 /* Tells a job with parts its @nodes, its own first, and leads MPI to them. Returns the same. */
 int variables_set_nodes(Mosix__JobSpec *s, const struct node *const *nodes, size_t count,

@@ -30,7 +30,9 @@
 #include "common/system/mount_attributes.h"
 #include "common/system/mountinfo.h"
 #include "common/word_list.h"
+#include "job/container/driver_files.h"
 #include "job/container/node_devices.h"
+#include "job/gpus/discovery.h"
 #include "proto/mosix.pb-c.h"
 
 #define CONTAINER_DIR CONF_JOB_DIR "/copy"
@@ -319,7 +321,9 @@ static int fill_dev(const char *dev)
 	for (size_t i = 0; i < ARRAY_SIZE(links); i++)
 		if (symlinkat(links[i].target, dir, links[i].name) < 0)
 			return -errno;
-	return mkdirat(dir, "pts", 0755) < 0 || mkdirat(dir, "shm", 0755) < 0 ? -errno : 0;
+	if (mkdirat(dir, "pts", 0755) < 0 || mkdirat(dir, "shm", 0755) < 0)
+		return -errno;
+	return node_devices_copy_fuse(dev);
 }
 
 /* Writes a file that all may read, and creates its directory. */
@@ -545,6 +549,33 @@ static int settle_on_node(struct container *c, const struct container_trees *t, 
 	return t->hosts ? build_bind(c, "hosts", CONTAINER_DIR "/hosts", HOSTS_FILE, false, e) : 0;
 }
 
+int container_add_file(struct container *c, const char *source, const char *point, struct err *e)
+{
+	char own[PATH_MAX];
+	int r = 0;
+
+	snprintf(own, sizeof(own), "%s/ext%s", c->dir, point);
+	if (path_is_within(point, "/run"))
+		r = make_target(own, false);
+	if (r < 0)
+		return err_sys(e, r, "cannot create %s for the job", point);
+	r = build_bind(c, "node", source, point, false, e);
+	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], true, e);
+}
+
+/* The cards of a job have one maker. */
+static int add_gpus(struct container *c, const struct container_trees *t, struct err *e)
+{
+	const char *const *common = gpu_common_devices(t->gpus[0]);
+	int r = 0;
+
+	for (size_t i = 0; r >= 0 && i < t->gpu_count; i++)
+		r = node_devices_give(CONTAINER_DIR "/ext/dev", t->gpus[i], t->uid, e);
+	for (; r >= 0 && *common; common++)
+		r = node_devices_give(CONTAINER_DIR "/ext/dev", *common, t->uid, e);
+	return r >= 0 && gpu_is_nvidia(t->gpus[0]) ? driver_files_add(c, e) : r;
+}
+
 static int add_scratch(struct container *c, const char *source, struct err *e)
 {
 	const int r = mkdir_p(CONTAINER_DIR "/ext" CONF_SCRATCH_IN_JOB, 0755);
@@ -558,7 +589,7 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 {
 	/* The fail point builds the container of an older version. */
 	const bool shares = FAIL_POINT("container/share") >= 0;
-	const bool shares_dev = shares && t->bound_to_home && can_share_dev();
+	const bool shares_dev = shares && t->bound_to_home && !t->gpu_count && can_share_dev();
 	int r;
 
 	copy_resolver(CONTAINER_DIR "/ext/run");
@@ -573,6 +604,8 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 		r = add_own_mounts(c, OWN_SYS, OWN_RUN, e);
 	if (r >= 0 && t->scratch)
 		r = add_scratch(c, t->scratch, e);
+	if (r >= 0 && t->gpu_count)
+		r = add_gpus(c, t, e);
 	if (r >= 0 && shares && (t->bound_to_home || t->shares_run))
 		r = share_run(c, t, e);
 	if (r >= 0 && shares_dev)

@@ -116,17 +116,22 @@ struct container_trees {
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
 	bool has_node_devices; /* see node_devices.h */
+	/* The files below /dev of its GPUs (job/gpus/discovery.h); or NULL. */
+	char *const *gpus;
+	size_t gpu_count;
 	const char *hosts;     /* the text of its /etc/hosts; or NULL for home's file */
 	const char *node_file; /* the text of CONF_NODE_FILE, or NULL */
 	const char *scratch;   /* the node's folder for --scratch; or NULL */
-	bool bound_to_home;    /* the job gets this node's /dev, and shares as below */
-	bool shares_run;       /* it gets home's /run/lock and the /run/user directory of @uid */
+	bool bound_to_home; /* it gets this node's /dev unless it has GPUs, and shares as below */
+	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @uid */
 	uid_t uid;
 	bool shares_shm; /* it gets home's /dev/shm, and has its own at OWN_SHM_IN_FAMILY */
 };
 
 /* Creates the mounts for one copy of a job. */
 int container_build(struct container *ret, const struct container_trees *t, struct err *e);
+/* During that, binds the node's file @source read-only at the job's @point. */
+int container_add_file(struct container *c, const char *source, const char *point, struct err *e);
 /*
  * Makes a container that was built in advance fit for a start now. Returns false if a new one would
  * bind other directories.

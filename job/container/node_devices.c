@@ -14,6 +14,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "job/gpus/discovery.h"
 
 #define FOR_ALL 0666
 #define OPEN_FOLDER 0111
@@ -44,17 +45,25 @@ static int copy_device(const char *to, const char *name, dev_t number)
 	return chmod(path, FOR_ALL) < 0 ? -errno : 0;
 }
 
+static int copy_if_public(int from, const char *name, const char *to)
+{
+	struct stat st;
+
+	if (fstatat(from, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISCHR(st.st_mode) ||
+	    !is_public(from, name, &st, FOR_ALL))
+		return 0;
+	return copy_device(to, name, st.st_rdev);
+}
+
 static int copy_devices(int from, const char *to)
 {
 	_cleanup_dir_ DIR *dir = NULL;
 	const struct dirent *e;
-	struct stat st;
 	int r = fd_opendir(from, ".", &dir);
 
 	while (r == 0 && (e = readdir(dir)))
-		if (fstatat(from, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-		    S_ISCHR(st.st_mode) && is_public(from, e->d_name, &st, FOR_ALL))
-			r = copy_device(to, e->d_name, st.st_rdev);
+		if (!gpu_is_in_entry(e->d_name))
+			r = copy_if_public(from, e->d_name, to);
 	return r;
 }
 
@@ -85,7 +94,34 @@ int node_devices_copy(const char *dev)
 	if (r == 0)
 		r = fd_opendir(top, ".", &dir);
 	while (r == 0 && (e = readdir(dir)))
-		if (e->d_type == DT_DIR && e->d_name[0] != '.')
+		if (e->d_type == DT_DIR && e->d_name[0] != '.' && !gpu_is_in_entry(e->d_name))
 			r = copy_folder(top, e->d_name, dev);
 	return r;
+}
+
+int node_devices_copy_fuse(const char *dev)
+{
+	_cleanup_fd_ int top = open("/dev", O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	return top < 0 ? -errno : copy_if_public(top, "fuse", dev);
+}
+
+int node_devices_give(const char *dev, const char *name, uid_t owner, struct err *e)
+{
+	char from[PATH_MAX], to[PATH_MAX], folder[PATH_MAX];
+	struct stat st;
+	int r;
+
+	snprintf(from, sizeof(from), "/dev/%s", name);
+	snprintf(to, sizeof(to), "%s/%s", dev, name);
+	strlcpy(folder, to, sizeof(folder));
+	*strrchr(folder, '/') = '\0';
+	if (stat(from, &st) < 0 || !S_ISCHR(st.st_mode))
+		return err_set(e, -ENODEV, "the node has lost its device %s; run 'mosixctl check'",
+			       from);
+	r = mkdir_p(folder, 0755);
+	if (r == 0 &&
+	    (mknod(to, S_IFCHR, st.st_rdev) < 0 || chmod(to, 0600) < 0 || chown(to, owner, 0) < 0))
+		r = -errno;
+	return r < 0 ? err_sys(e, r, "cannot create %s for the job", from) : 0;
 }

@@ -29,6 +29,8 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.tree = job_copy_find_tree(c, tree),
 		.bound_to_home = job_spec_never_moves(spec) && job_copy_is_at_home(c),
 		.has_node_devices = spec->resident,
+		.gpus = a->gpus,
+		.gpu_count = a->n_gpus,
 		.node_file = spec->node_file,
 		.hosts = job_copy_is_at_home(c) ? NULL : spec->hosts,
 		.scratch = a->scratch,

@@ -264,6 +264,8 @@ static void on_back(void *arg)
 	m.init_pid = (int32_t)g->copy.init;
 	m.home = jobid_home(g->copy.job);
 	m.exited = guest_job_exited();
+	m.has_cards = g->copy.spec && g->copy.spec->cards;
+	m.cards = m.has_cards ? g->copy.spec->cards : 0;
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_HELLO, &m.base);
 	stats_soon(g->stats);
 }

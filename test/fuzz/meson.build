@@ -21,6 +21,7 @@ fuzz_targets = {
   'job_spec': [[], [dep_job]],
   'kept': [[], [dep_ckpt_worker]],
   'lane': [[], [dep_job, dep_ckpt]],
+  'ld_cache': [[], [dep_job]],
   'ledger': [[], [dep_daemon]],
   'letter': [[], [dep_ctl]],
   'link': [[], [dep_link]],
