@@ -31,6 +31,7 @@ enum item {
 	ITEM_COUNTED = 2, /* job, meter_try(), and whether that was the last */
 	ITEM_DUE = 3,     /* a blob from command_spec_pack() */
 	ITEM_BEGUN = 4,   /* the job whose command is due no longer */
+	ITEM_GPUS = 5,    /* a sum whose cpu_usec stands for gpu_usec */
 };
 
 static struct sums *sums;
@@ -58,6 +59,10 @@ static void put_sum(struct packer *entry, const struct sum *s)
 {
 	pack_u8(entry, ITEM_SUM);
 	sum_pack(entry, s);
+	if (!s->gpu_usec)
+		return;
+	pack_u8(entry, ITEM_GPUS);
+	sum_pack(entry, &(struct sum){s->uid, s->node, s->span, s->hour, .cpu_usec = s->gpu_usec});
 }
 
 static void put_counted(struct packer *entry, const struct job *j)
@@ -123,6 +128,10 @@ static bool take_item(struct mosixd *d, struct unpacker *u)
 	switch (unpack_u8(u)) {
 	case ITEM_SUM:
 		return sum_unpack(u, &s) && sums_add(sums, &s) == 0;
+	case ITEM_GPUS:
+		return sum_unpack(u, &s) &&
+		       sums_add(sums, &(struct sum){s.uid, s.node, s.span, s.hour,
+						    .gpu_usec = s.cpu_usec}) == 0;
 	case ITEM_COUNTED:
 		j = jobs_find(d, unpack_u64(u));
 		try = unpack_u64(u);
@@ -169,9 +178,10 @@ static void add_use(struct packer *entry, const struct job *j)
 
 		s.hour = local_hour((uint64_t)time(NULL));
 		s.jobs = counts && s.node == j->copy.node;
-		if (!s.jobs && !s.cpu_usec && s.memory_byte_seconds <= 0)
+		if (!s.jobs && !s.cpu_usec && !s.gpu_usec && s.memory_byte_seconds <= 0)
 			continue;
 		c->ended_cpu_usec += s.cpu_usec;
+		c->ended_gpu_usec += s.gpu_usec;
 		c->ended_byte_seconds += s.memory_byte_seconds;
 		if (sums_add(sums, &s) < 0)
 			log_err("Job %s: out of memory, its use is lost", jobid_str(j->id).s);
@@ -253,6 +263,8 @@ static Mosix__UsageRow *fill_row(struct wire_row *row, const struct sum *s)
 	m->period = row->period.s;
 	m->jobs = s->jobs;
 	m->cpu_usec = s->cpu_usec;
+	m->has_gpu_usec = s->gpu_usec != 0;
+	m->gpu_usec = s->gpu_usec;
 	m->memory_byte_seconds = s->memory_byte_seconds;
 	return m;
 }

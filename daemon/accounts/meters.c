@@ -272,6 +272,17 @@ enum meter_state meter_state(const struct job *j)
 	return m ? m->state : METER_RUNS;
 }
 
+/* Such a job has one node. If it is lost, its last report ends its time. */
+static void count_gpus(struct meter *m, const struct job *j, int64_t reported_usec)
+{
+	const int64_t until_usec = j->end.lost ? reported_usec : clock_usec();
+	const uint32_t gpus = j->spec->queue ? j->spec->queue->gpus : 0;
+	struct sum *s = gpus && j->copy.node ? get_node(m, j->spec->uid, j->copy.node) : NULL;
+
+	if (s && until_usec > j->born_usec)
+		s->gpu_usec = gpus * (uint64_t)(until_usec - j->born_usec);
+}
+
 const struct sum *meter_close(const struct job *j, enum meter_state state, size_t *ret_count)
 {
 	struct meter *m = get_meter(j);
@@ -281,6 +292,7 @@ const struct sum *meter_close(const struct job *j, enum meter_state state, size_
 	if (!m)
 		return NULL;
 	m->state = state;
+	count_gpus(m, j, m->until_usec);
 	/* A job that has ended before its first report has only its peak. */
 	advance(m, j, j->end.max_rss);
 	for (size_t i = 0; was_counted && i < m->count; i++)

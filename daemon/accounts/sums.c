@@ -109,6 +109,7 @@ static size_t merge(struct sum *rows, size_t count)
 		last->hour = MAX(last->hour, s->hour);
 		last->jobs += s->jobs;
 		last->cpu_usec += s->cpu_usec;
+		last->gpu_usec += s->gpu_usec;
 		last->memory_byte_seconds += s->memory_byte_seconds;
 	}
 	return (size_t)(last - rows) + 1;
@@ -252,6 +253,7 @@ bool sum_unpack(struct unpacker *u, struct sum *ret)
 
 	if (!u->len)
 		return false;
+	ret->gpu_usec = 0;
 	ret->uid = unpack_u32(u);
 	ret->node = unpack_u32(u);
 	ret->span = unpack_u8(u);

@@ -21,6 +21,7 @@ struct sum {
 		hour; /* the first of the span, but the last of SPAN_EVER; since 1970, local time */
 	uint64_t jobs, cpu_usec;
 	double memory_byte_seconds;
+	uint64_t gpu_usec; /* for which cards were held; sum_pack() leaves it out */
 };
 
 struct sums_query {

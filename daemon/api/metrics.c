@@ -95,6 +95,8 @@ static void write_load(struct mosixd *d, struct metrics_write *w)
 		    "Memory that the node may use.");
 	write_gauge(w, "mosix_memory_free_bytes", "bytes", (double)l.memory_free,
 		    "Memory that is available without harm to running work.");
+	write_gauge(w, "mosix_gpus", NULL, (double)d->own_info->n_gpus, "Usable GPUs of the node.");
+	write_gauge(w, "mosix_free_gpus", NULL, l.gpus_free, "GPUs that no job holds.");
 	write_flags(w, l.flags);
 }
 
@@ -233,6 +235,9 @@ static void write_ends(const struct counters *c, struct metrics_write *w)
 	metrics_family(w, "mosix_usage_cpu_seconds", "counter", "seconds",
 		       "CPU time of the ended jobs of this home, on all nodes.");
 	metrics_sample(w, (double)c->ended_cpu_usec / 1e6, "_total");
+	metrics_family(w, "mosix_usage_gpu_seconds", "counter", "seconds",
+		       "GPUs of the ended jobs of this home, times how long they were held.");
+	metrics_sample(w, (double)c->ended_gpu_usec / 1e6, "_total");
 	metrics_family(w, "mosix_usage_memory_byte_seconds", "counter", "seconds",
 		       "Resident memory of the ended jobs of this home, times its duration.");
 	metrics_sample(w, c->ended_byte_seconds, "_total");

@@ -31,7 +31,7 @@ struct counters {
 	uint64_t grants, retries, time_limits;
 	struct histogram queue_wait;
 	struct histogram move_duration, move_downtime;
-	uint64_t ended[JOB_RESULTS], ended_cpu_usec;
+	uint64_t ended[JOB_RESULTS], ended_cpu_usec, ended_gpu_usec;
 	double ended_byte_seconds;
 	uint64_t end_commands[2]; /* of --on-end: [failed, done] */
 	uint64_t decisions[BALANCE_REASONS];

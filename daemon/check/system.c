@@ -8,6 +8,8 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "job/gpus/discovery.h"
+#include "job/gpus/driver.h"
 
 #define FILE_MAX 8192
 
@@ -43,11 +45,28 @@ static void add_distribution(json_t *o)
 	}
 }
 
+static void add_gpus(json_t *o)
+{
+	_cleanup_(driver_done) struct driver driver;
+	json_t *list = json_array();
+	struct gpu_list l;
+
+	driver_find(&driver);
+	gpus_discover(&l);
+	for (const struct gpu *g = l.cards; g < l.cards + l.count; g++)
+		json_array_append_new(list,
+				      json_pack("{sssssssb}", "model", g->model, "device",
+						g->device, "missing", g->missing, "lacks_cuda",
+						gpu_is_nvidia(g->device) && !driver.has_cuda));
+	json_object_set_new(o, "gpus", list);
+}
+
 json_t *system_json(void)
 {
 	json_t *o = json_object();
 
 	add_distribution(o);
+	add_gpus(o);
 	if (add_first_line(o, "selinux", "/sys/fs/selinux/enforce"))
 		(void)add_first_line(o, "context", "/proc/self/attr/current");
 	(void)add_first_line(o, "apparmor", "/proc/self/attr/apparmor/current");

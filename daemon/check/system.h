@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Describes this node's distribution and security modules, for "mosixctl check". */
+/* Describes this node's distribution, security modules and GPUs, for "mosixctl check". */
 #ifndef MOSIX_DAEMON_CHECK_SYSTEM_H
 #define MOSIX_DAEMON_CHECK_SYSTEM_H
 
@@ -11,6 +11,7 @@
  *   selinux       "1" if SELinux enforces its policy, "0" if it is permissive
  *   context       the SELinux context that mosixd passes on to its children
  *   apparmor      likewise the AppArmor profile, such as "unconfined" or "NAME (enforce)"
+ * Its list "gpus" has the texts of each struct gpu, and whether the card "lacks_cuda".
  */
 json_t *system_json(void);
 

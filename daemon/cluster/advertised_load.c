@@ -48,6 +48,8 @@ void advertised_load_fill(struct mosixd *d, uint32_t to, Mosix__Load *ret)
 	ret->has_waiting = ret->has_parked = true;
 	ret->waiting = counts.waiting;
 	ret->parked = counts.parked;
+	ret->has_gpus_free = d->own_info->n_gpus != 0;
+	ret->gpus_free = counts.free_gpus;
 }
 
 void advertised_load_send(struct mosixd *d, uint32_t node)
@@ -65,6 +67,8 @@ void load_copy_queue(Mosix__Load *to, const Mosix__Load *from)
 	to->has_waiting = to->has_parked = from->has_waiting;
 	to->waiting = from->waiting;
 	to->parked = from->parked;
+	to->has_gpus_free = from->has_gpus_free;
+	to->gpus_free = from->gpus_free;
 }
 
 void load_copy(Mosix__Load *to, const Mosix__Load *from)

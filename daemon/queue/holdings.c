@@ -29,6 +29,8 @@ static void add_copy(Mosix__Holding *row, const struct copy *c)
 
 	balancer_job_facts(c, &f);
 	row->jobs++;
+	row->has_gpus = true;
+	row->gpus += c->cards == CARDS_UNKNOWN ? 0 : (uint32_t)__builtin_popcountll(c->cards);
 	row->millicpus += c->need.cpus ? (uint64_t)c->need.cpus * 1000 : f.demand;
 	row->memory_mib += MAX(c->need.memory_mib, f.memory);
 }

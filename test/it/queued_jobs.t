@@ -83,7 +83,7 @@ holdings() {
 	blocker=$(user=bob occupy n2 -m 40M)
 	job=$(submit --on n2 true)
 	wait_for 10 explains "$job" "usage --now"
-	assert_eq "$(here mosixctl usage --now | xargs)" "NODE USER JOBS CPUS MEMORY n2 bob 1 $cpus.0 40.0 MiB"
+	assert_eq "$(here mosixctl usage --now | xargs)" "NODE USER JOBS CPUS MEMORY GPUS n2 bob 1 $cpus.0 40.0 MiB 0"
 	assert_match "$(here mosixctl usage --now --json)" '"memory_bytes": 41943040'
 	user=bob here mosixctl kill "$blocker"
 	ends_with 0 "$job"

@@ -18,7 +18,7 @@
 
 const char *const check_names[] = {"nodes",    "ports",   "keys",     "clocks", "users",
 				   "names",    "cpus",    "criu",     "boot",   "settings",
-				   "firewall", "upgrade", "security", NULL};
+				   "firewall", "upgrade", "security", "gpus",   NULL};
 
 void findings_done(struct findings *f)
 {

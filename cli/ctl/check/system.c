@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* mosixctl check: reports an unsuitable criu, SELinux and AppArmor (daemon/check/system.h). */
+/* mosixctl check: reports on criu, SELinux, AppArmor and GPUs (daemon/check/system.h). */
 #include <string.h>
 
 #include "cli/ctl/check/judge_priv.h"
@@ -75,6 +75,37 @@ static void judge_apparmor(const struct checked_node *n, struct findings *f)
 			    n->name));
 }
 
+static void judge_gpus(const struct checked_node *n, struct findings *f)
+{
+	const json_t *list = json_object_get(json_object_get(n->report, "system"), "gpus");
+	bool lacks_cuda = false;
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *card = json_array_get(list, i);
+		const char *missing = report_text(card, "missing");
+
+		lacks_cuda |= json_is_true(json_object_get(card, "lacks_cuda"));
+		if (!*missing)
+			continue;
+		finding_add(
+			f, "gpus", false,
+			format_text("jobs cannot have the GPU %s (%s) of %s: /dev/%s is missing",
+				    report_text(card, "device"), report_text(card, "model"),
+				    n->name, missing),
+			format_text(
+				"on %s, %s; see doc/manual/gpus.md", n->name,
+				strstr(missing, "nvidia")
+					? "run at each boot: nvidia-smi; nvidia-modprobe -u -c 0"
+					: "see what dmesg says about amdgpu"));
+	}
+	if (lacks_cuda)
+		finding_add(
+			f, "gpus", false,
+			format_text("%s has NVIDIA cards, but no libcuda.so.1", n->name),
+			format_text("on %s, install the libraries of the driver, and run ldconfig",
+				    n->name));
+}
+
 /* criu saves the context of each process, and refuses to restore it without SELinux. */
 static void judge_mixed_selinux(const struct checked_node *nodes, size_t count, struct findings *f)
 {
@@ -101,6 +132,7 @@ void judge_systems(const struct checked_node *nodes, size_t count, struct findin
 		judge_criu(&nodes[i], f);
 		judge_selinux(&nodes[i], f);
 		judge_apparmor(&nodes[i], f);
+		judge_gpus(&nodes[i], f);
 	}
 	judge_mixed_selinux(nodes, count, f);
 }

@@ -191,20 +191,46 @@ const char *const *node_spare_columns(const Mosix__Reply *nodes)
 	return has_mixed_versions(nodes) ? spare + 1 : spare;
 }
 
-struct table *node_table(const Mosix__Reply *nodes, bool version_column)
+static bool has_gpus(const Mosix__NodeRow *row)
+{
+	return node_info_of(row)->n_gpus || node_load_of(row)->flags & NODE_HAS_GPUS;
+}
+
+/* Only a link tells how many there are, and how many are free. */
+static void add_gpus(struct table *t, const Mosix__NodeRow *row)
+{
+	const size_t count = node_info_of(row)->n_gpus;
+
+	if (!count)
+		table_add(t, "%s", has_gpus(row) ? "some" : "-");
+	else if (node_load_of(row)->has_gpus_free)
+		table_add(t, "%u/%zu free", node_load_of(row)->gpus_free, count);
+	else
+		table_add(t, "%zu", count);
+}
+
+struct table *node_table(const Mosix__Reply *nodes, bool is_long)
 {
 #define FIGURES                                                                              \
 	">NODE", "NAME", "ADDRESS", "STATE", ">LOAD", ">SPEED", ">CPUS", ">MEMORY", ">FREE", \
 		">JOBS", ">GUESTS", ">AGE"
 	static const char *const with[] = {FIGURES, "VERSION", "\nNOTES", NULL};
 	static const char *const without[] = {FIGURES, "\nNOTES", NULL};
-	struct table *t = table_new(version_column ? with : without);
+	static const char *const with_gpus[] = {FIGURES, ">GPUS", "VERSION", "\nNOTES", NULL};
+	const char *const *columns = is_long ? with : without;
 	const Mosix__NodeRow *self = node_find_self(nodes);
 	const char *own = self ? node_version_of(self) : NULL;
+	struct table *t;
 
+	for (size_t i = 0; is_long && i < nodes->n_nodes; i++)
+		if (has_gpus(nodes->nodes[i]))
+			columns = with_gpus;
+	t = table_new(columns);
 	for (size_t i = 0; t && i < nodes->n_nodes; i++) {
 		add_node(t, nodes->nodes[i]);
-		add_notes(t, nodes->nodes[i], version_column, own);
+		if (columns == with_gpus)
+			add_gpus(t, nodes->nodes[i]);
+		add_notes(t, nodes->nodes[i], is_long, own);
 	}
 	return t;
 }

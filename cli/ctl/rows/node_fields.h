@@ -33,8 +33,11 @@ uint64_t node_memory(const Mosix__NodeRow *row);
 /* Returns the node's state or, for a live node with flags, "draining" or else its first flag. */
 const char *node_short_state(const Mosix__NodeRow *row);
 
-/* Returns a table of all @nodes, or NULL when out of memory. */
-struct table *node_table(const Mosix__Reply *nodes, bool version_column);
+/*
+ * Returns a table of all @nodes, or NULL when out of memory. A long one has their versions, and
+ * their GPUs if there are any.
+ */
+struct table *node_table(const Mosix__Reply *nodes, bool is_long);
 /*
  * Returns the columns that table_fit() may drop to give the notes NODE_NOTES_ROOM characters. The
  * versions go first if they are all the same, and otherwise stay.

@@ -39,12 +39,14 @@ static void add_row(struct listing *l, uint32_t node, const Mosix__Holding *h)
 	table_add(l->table, "%u", h->jobs);
 	table_add(l->table, "%.1f", cpus);
 	table_add(l->table, "%s", human_bytes(h->memory_mib << 20).s);
+	table_add(l->table, "%u", h->gpus);
 	ctl_json_put_uint(o, "node", node);
 	ctl_json_put_uint(o, "uid", h->uid);
 	json_object_set_new(o, "user", ctl_json_str(user));
 	ctl_json_put_uint(o, "jobs", h->jobs);
 	json_object_set_new(o, "cpus", json_real(cpus));
 	ctl_json_put_uint(o, "memory_bytes", h->memory_mib << 20);
+	ctl_json_put_uint(o, "gpus", h->gpus);
 	json_array_append_new(l->rows, o);
 }
 
@@ -65,7 +67,8 @@ static int ask_node(struct ctl *ctl, struct listing *l, const Mosix__NodeRow *n)
 
 int ctl_show_holdings(struct ctl *ctl)
 {
-	static const char *const columns[] = {"NODE", "USER", ">JOBS", ">CPUS", ">MEMORY", NULL};
+	static const char *const columns[] = {"NODE",    "USER",  ">JOBS", ">CPUS",
+					      ">MEMORY", ">GPUS", NULL};
 	_cleanup_(listing_done) struct listing l = {NULL, table_new(columns), json_array(),
 						    json_array()};
 	int status;

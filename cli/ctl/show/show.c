@@ -74,6 +74,16 @@ static json_t *history_json(const Mosix__LoadHistory *h)
 	return o;
 }
 
+static json_t *gpus_json(const Mosix__NodeInfo *info)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < info->n_gpus; i++)
+		json_array_append_new(
+			list, json_pack("{so}", "model", ctl_json_str(info->gpus[i]->model)));
+	return list;
+}
+
 static json_t *node_json(const Mosix__NodeRow *row)
 {
 	const Mosix__NodeInfo *info = node_info_of(row);
@@ -103,6 +113,8 @@ static json_t *node_json(const Mosix__NodeRow *row)
 	ctl_json_put_uint(o, "guests", load->guests);
 	ctl_json_put_uint(o, "waiting", load->waiting);
 	ctl_json_put_uint(o, "parked", load->parked);
+	put(o, "gpus", gpus_json(info));
+	put(o, "gpus_free", load->has_gpus_free ? json_integer(load->gpus_free) : json_null());
 	put(o, "kernel", ctl_json_str(info->kernel));
 	put(o, "criu", ctl_json_str(criu_text(info->criu_version, criu, sizeof(criu))));
 	put(o, "version", ctl_json_str(node_version_of(row)));
@@ -168,6 +180,40 @@ static void print_cpu_kinds(const Mosix__Reply *m)
 		print_cpu_kind(m, &kinds, kind);
 }
 
+/* Prints a line like "GPUs of n2: 2 x NVIDIA A100, 1 x NVIDIA T4". */
+static void print_gpus(const Mosix__Reply *m, const Mosix__NodeRow *row)
+{
+	const Mosix__NodeInfo *info = node_info_of(row);
+	char number[16];
+	_cleanup_free_ char *name =
+		human_safe(client_node_name(m, row->node, number, sizeof(number)));
+
+	printf("GPUs of %s:", text_of(name));
+	for (size_t first = 0, end = 0; first < info->n_gpus; first = end) {
+		_cleanup_free_ char *model = human_safe(info->gpus[first]->model);
+
+		while (end < info->n_gpus &&
+		       !strcmp(info->gpus[end]->model, info->gpus[first]->model))
+			end++;
+		printf("%s %zu x %s", first ? "," : "", end - first, text_of(model));
+	}
+	putchar('\n');
+}
+
+static void print_all_gpus(const Mosix__Reply *m)
+{
+	bool is_first = true;
+
+	for (size_t i = 0; i < m->n_nodes; i++) {
+		if (!node_info_of(m->nodes[i])->n_gpus)
+			continue;
+		if (is_first)
+			putchar('\n');
+		is_first = false;
+		print_gpus(m, m->nodes[i]);
+	}
+}
+
 /*
  * Prints @t, after dropping columns as table_fit() does with @spare and @room. If @spare is NULL,
  * all columns stay.
@@ -196,9 +242,11 @@ static int print_nodes(struct ctl *ctl)
 	/* Scripts rely on the columns of release 0.1.0. */
 	t = node_table(m, is_long);
 	r = print_table(t, node_spare_columns(m), NODE_NOTES_ROOM);
-	if (r == 0 && is_long)
-		print_cpu_kinds(m);
-	return r;
+	if (r != 0 || !is_long)
+		return r;
+	print_cpu_kinds(m);
+	print_all_gpus(m);
+	return 0;
 }
 
 int ctl_nodes(struct ctl *ctl)

@@ -23,6 +23,7 @@ struct row {
 	uint32_t uid, node;
 	uint64_t jobs, cpu_usec;
 	double memory_byte_seconds;
+	uint64_t gpu_usec;
 };
 
 struct usage {
@@ -121,6 +122,7 @@ static void add_row(struct row *to, const struct row *from)
 {
 	to->jobs += from->jobs;
 	to->cpu_usec += from->cpu_usec;
+	to->gpu_usec += from->gpu_usec;
 	to->memory_byte_seconds += from->memory_byte_seconds;
 }
 
@@ -145,8 +147,9 @@ static int take_reply(struct usage *u, const Mosix__Reply *m)
 	u->overshoots |= m->overshoots;
 	for (size_t i = 0; i < m->n_usage; i++) {
 		const Mosix__UsageRow *in = m->usage[i];
-		struct row row = {"",       in->uid,      in->node,
-				  in->jobs, in->cpu_usec, MAX(in->memory_byte_seconds, 0)};
+		struct row row = {"",          in->uid,      in->node,
+				  in->jobs,    in->cpu_usec, MAX(in->memory_byte_seconds, 0),
+				  in->gpu_usec};
 
 		snprintf(row.period, sizeof(row.period), "%s", in->period ? in->period : "");
 		if (ARRAY_APPEND(u->rows, u->capacity, u->count, row) < 0)
@@ -198,6 +201,7 @@ static json_t *put_numbers(json_t *o, const struct row *row)
 {
 	ctl_json_put_uint(o, "jobs", row->jobs);
 	ctl_json_put_uint(o, "cpu_usec", row->cpu_usec);
+	ctl_json_put_uint(o, "gpu_usec", row->gpu_usec);
 	json_object_set_new(o, "memory_byte_seconds", json_real(row->memory_byte_seconds));
 	return o;
 }
@@ -246,18 +250,20 @@ static void add_keys(struct table *t, const struct usage *u, const struct row *r
 				    : "-");
 }
 
-static void add_numbers(struct table *t, const struct row *row)
+static void add_numbers(struct table *t, const struct usage *u, const struct row *row)
 {
 	const double byte_hours = MIN(row->memory_byte_seconds / 3600, 1e19);
 
 	table_add(t, "%" PRIu64, row->jobs);
 	table_add(t, "%s", human_usec(row->cpu_usec).s);
 	table_add(t, "%s h", human_bytes((uint64_t)byte_hours).s);
+	if (u->total.gpu_usec)
+		table_add(t, "%s", human_usec(row->gpu_usec).s);
 }
 
 static int print_table(const struct usage *u)
 {
-	const char *columns[7] = {0};
+	const char *columns[8] = {0};
 	_cleanup_(table_freep) struct table *t = NULL;
 	size_t keys = 0;
 
@@ -270,15 +276,16 @@ static int print_table(const struct usage *u)
 	columns[keys] = ">JOBS";
 	columns[keys + 1] = ">CPU";
 	columns[keys + 2] = ">MEMORY";
+	columns[keys + 3] = u->total.gpu_usec ? ">GPU" : NULL;
 	t = table_new(columns);
 	for (size_t i = 0; t && i < u->count; i++) {
 		add_keys(t, u, &u->rows[i]);
-		add_numbers(t, &u->rows[i]);
+		add_numbers(t, u, &u->rows[i]);
 	}
 	if (t && u->count > 1) {
 		for (size_t i = 0; i < keys; i++)
 			table_add(t, "%s", i ? "" : "total");
-		add_numbers(t, &u->total);
+		add_numbers(t, u, &u->total);
 	}
 	if (u->overshoots)
 		ctl_warn("older use is kept only by day or month, so these sums cover more time "
