@@ -17,8 +17,9 @@ static bool has_words_at(const char *model, const char *pattern)
 			continue;
 		while (*model && !is_in_word(model))
 			model++;
-		if (tolower((unsigned char)*model++) != tolower((unsigned char)*pattern))
+		if (tolower((unsigned char)*model) != tolower((unsigned char)*pattern))
 			return false;
+		model++;
 	}
 	return !is_in_word(model);
 }

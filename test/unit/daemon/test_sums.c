@@ -8,7 +8,7 @@
 
 static void add(struct sums *t, uint32_t uid, uint32_t node, uint32_t hour)
 {
-	assert_int_equal(sums_add(t, &(struct sum){uid, node, SPAN_HOUR, hour, 1, uid, 2.0}), 0);
+	assert_int_equal(sums_add(t, &(struct sum){uid, node, SPAN_HOUR, hour, 1, uid, 2.0, 3}), 0);
 }
 
 /* Returns "PERIOD=JOBS " for each row, after a "~" if the answer overshoots. */
@@ -22,6 +22,7 @@ static const char *ask(const struct sums *t, struct sums_query q)
 	len = sprintf(text, "%s", a.overshoots ? "~" : "");
 	for (const struct sum *s = a.rows; s < a.rows + a.count; s++) {
 		assert_int_equal((uint64_t)s->memory_byte_seconds, 2 * s->jobs);
+		assert_int_equal(s->gpu_usec, 3 * s->jobs);
 		assert_true(q.uid < 0 || q.uid == SUM_OTHER_USERS ||
 			    s->cpu_usec == s->jobs * (uint64_t)q.uid);
 		len += sprintf(text + len, "%s=%d ", sum_period(s).s, (int)s->jobs);
