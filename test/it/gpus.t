@@ -155,7 +155,7 @@ start_referee() {
 	on_exit 'lab sh n2 systemctl stop referee'
 	lab sh n2 systemd-run -q --unit referee -p StandardOutput=truncate:/run/referee.log \
 		python3 -c "$(<"$test_dir/gpus/referee.py")"
-	wait_for 10 lab sh n2 bash -c 'exec 3<>/dev/tcp/127.0.0.1/7477 4<>/dev/tcp/127.0.0.1/7477; echo a card >&3; echo b card >&4
+	wait_for 10 lab sh n2 timeout 5 bash -ec 'exec 3<>/dev/tcp/127.0.0.1/7477 4<>/dev/tcp/127.0.0.1/7477; echo a card >&3; echo b card >&4
 		until grep -q twice /run/referee.log; do sleep 0.1; done'
 }
 
@@ -176,7 +176,7 @@ faults() {
 	start_referee
 	for ((round = 0; round < ${ROUNDS:-25}; round++)); do
 		for node in n1 n3 n1 n3; do
-			home=$node wait_for 20 submit -o /dev/null --on n2 --retries 5 --gpus $((RANDOM % 4 ? 1 : RANDOM % 2 + 2)) \
+			home=$node wait_for 20 submit -o /dev/null --on n2 --retry 5 --gpus $((RANDOM % 4 ? 1 : RANDOM % 2 + 2)) \
 				bash -c "$claim" "$((RANDOM % 2)).$((RANDOM % 10))"
 		done
 		nap "1.$((RANDOM % 10))"

@@ -259,7 +259,8 @@ no_node() {
 		denied "$user" $n 'test -w /proc/sys/vm/drop_caches' 'test -w /proc/sys/kernel/core_pattern' \
 			'test -w /proc/sysrq-trigger' 'test -w /proc/irq/default_smp_affinity' \
 			'find /sys -maxdepth 6 -type f -path "*/kernel/*" -writable | grep .' \
-			'test -e /dev/mem' 'test -e /dev/kmsg' 'test -e /dev/fuse' 'test -e /dev/loop-control' \
+			'test -e /dev/mem' 'test -e /dev/kmsg' 'test -e /dev/loop-control' \
+			'mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 own /mnt 3<>/dev/fuse' \
 			'cat /proc/sys/net/ipv4/ip_forward >/proc/sys/net/ipv4/ip_forward' \
 			'umount /proc/sys' 'mount -o remount,rw /proc/sys' 'mount -o remount,rw /sys' \
 			'mount -t proc proc /mnt' 'mount -t sysfs sysfs /mnt' 'mount -t cgroup2 cgroup2 /mnt' \
