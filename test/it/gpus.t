@@ -142,6 +142,34 @@ unrecorded() {
 }
 step "a job gets no card until its node can record that" unrecorded
 
+# A debugger keeps the killed process from exiting, as a driver that hangs would (PTRACE_SEIZE, PTRACE_O_TRACEEXIT).
+undead() {
+	local first second tracer
+	test_number guests/kill-seconds 2 n2
+	first=$(submit --gpus t4:1 sleep 777)
+	wait_for 20 lab sh n2 pgrep -fx "sleep 777"
+	tracer=$(lab sh n2 sh -c 'python3 -c "import ctypes, signal, sys
+ctypes.CDLL(None).ptrace(0x4206, int(sys.argv[1]), 0, 0x40)
+signal.pause()" $(pgrep -fx "sleep 777") >/dev/null 2>&1 & echo $!')
+	on_exit "lab sh n2 kill $tracer 2>/dev/null"
+	wait_for 5 lab sh n2 sh -c "grep -sq '^TracerPid:.$tracer\$' /proc/[0-9]*/status"
+	second=$(hold second --gpus t4:1)
+	here mosixctl kill -KILL "$first"
+	ends_with 125 "$first"
+	free_on_n2 2
+	assert_eq "$(devices -q --gpus nvidia:1)" "$common nvidia1 nvidiactl"
+	state_is "$second" waiting
+	lab sh n2 kill "$tracer"
+	wait_for 20 holds second /dev/nvidia0
+}
+step "a card stays held while a process of an ended job cannot die" undead
+
+several_nodes() {
+	assert_eq "$(here env LC_ALL=C mosix-run -q --nodes 2 --gpus 1 sh -c 'for node in n1 n2; do mosix-rsh $node "$0"; done' "$list" |
+		xargs)" "kfd dri/renderD129 $common nvidia0 nvidiactl"
+}
+step "a job with --nodes has cards on each of them" several_nodes
+
 # ---------------------------------------------------------------- faults
 
 campaign || exit 0
