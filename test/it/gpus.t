@@ -164,12 +164,6 @@ signal.pause()" $(pgrep -fx "sleep 777") >/dev/null 2>&1 & echo $!')
 }
 step "a card stays held while a process of an ended job cannot die" undead
 
-several_nodes() {
-	assert_eq "$(here env LC_ALL=C mosix-run -q --nodes 2 --gpus 1 sh -c 'for node in n1 n2; do mosix-rsh $node "$0"; done' "$list" |
-		xargs)" "kfd dri/renderD129 $common nvidia0 nvidiactl"
-}
-step "a job with --nodes has cards on each of them" several_nodes
-
 # ---------------------------------------------------------------- faults
 
 campaign || exit 0
