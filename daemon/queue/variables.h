@@ -3,12 +3,16 @@
 #ifndef MOSIX_DAEMON_QUEUE_VARIABLES_H
 #define MOSIX_DAEMON_QUEUE_VARIABLES_H
 
+#include <stdbool.h>
+
 #include "proto/mosix.pb-c.h"
 
 struct node;
 
 /* Replaces any that the caller has inherited from another job. Returns 0 or -ENOMEM. */
 int variables_set(Mosix__JobSpec *s);
+/* On the job's node: leads it to its GPUs and their driver. Returns the same. */
+int variables_set_gpus(Mosix__JobSpec *s, bool is_nvidia);
 /* The same for a part (parts.h) on @n, whose mosix-rshd gets the @key of its job. */
 int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key);
 /* Tells MPI how many CPUs a job without parts has on @n. Returns the same. */
