@@ -12,7 +12,8 @@ mosix-rsh - run a shell command on another node, as a launcher for MPI
 
 *mosix-rsh* joins the words of _COMMAND_, as *rsh* and *ssh* do, and runs them with _/bin/sh_ on
 _NODE_. The command has the caller's files, environment, directory and umask, but the host name and
-network of _NODE_. So MPI need be installed only on the job's home.
+network of _NODE_. So MPI need be installed only on the job's home. If *SHELL* names *csh* or *tcsh*,
+the command finds _/bin/sh_ there instead.
 
 With *-n*, the command reads no input. *mosix-rsh* accepts and ignores these options of *ssh*:
 *-46aACkKqTvxXY*, and *-c*, *-F*, *-i*, *-o* and *-p* with their values.
@@ -70,6 +71,12 @@ threads.
 # EXIT STATUS
 
 That of the command, or 125 if *mosix-rsh* fails.
+
+# LIMITS
+
+Open MPI 4 hangs if two nodes have a device with the same address, as it does over *ssh*. That is so
+for _docker0_, and for _mosix0_ on the homes of jobs with *--net*. Name the right device, as in
+*--mca btl_tcp_if_include eth0*.
 
 # EXAMPLES
 

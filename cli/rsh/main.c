@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosix-rsh runs a shell command on a node, as rsh would; see mosix-rsh(1). */
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -52,10 +53,13 @@ static int mimic(int status)
 /* Returns a wait status, or a negative errno with @e set. */
 static int run(const char *host, const char *command, struct err *e)
 {
-	const char *nodes = getenv("MOSIX_RSH_NODES");
+	const char *nodes = getenv("MOSIX_RSH_NODES"), *shell = getenv("SHELL");
 	struct in_addr address;
 	int r;
 
+	/* Open MPI asks for $SHELL to learn which syntax we take. */
+	if (shell && fnmatch("*csh", shell, 0) == 0)
+		(void)setenv("SHELL", "/bin/sh", true);
 	if (!nodes) {
 		execl(MOSIX_BINDIR "/mosix-run", "mosix-run", "--resident", "--close-fds",
 		      "--wait-all", "--name", "rsh", "--node", host, "/bin/sh", "-c", "--", command,

@@ -92,27 +92,40 @@ static bool is_claimed(const struct job *part)
 	return find_waiting_leader(part) || (q && lists(q->parts, q->n_parts, part->id));
 }
 
-static bool is_on_lost_node(const struct job *j)
+/* A job outlasts the same outage as one with a deputy, even if it is detached. */
+static bool is_on_dead_node(const struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	return !n || node_is_lost(n);
+	return !n || n->reported_lost;
 }
 
-/* Returns a part that @j has lost, or 0. */
-static uint64_t find_lost_part(const struct job *j)
+static bool is_on_silent_node(const struct job *j)
 {
-	for (size_t i = 0; j->spec->queue && i < j->spec->queue->n_parts; i++) {
+	return is_on_dead_node(j) || node_is_lost(nodes_find(j->d, j->copy.node));
+}
+
+/* Returns a part of @j that has ended or @is_away, or 0. */
+static uint64_t find_lost_part(const struct job *j, bool (*is_away)(const struct job *j))
+{
+	for (size_t i = 0; i < j->spec->queue->n_parts; i++) {
 		const struct job *part = jobs_find(j->d, j->spec->queue->parts[i]);
 
-		if (!part || job_has_ended(part) || is_on_lost_node(part))
+		if (!part || job_has_ended(part) || is_away(part))
 			return j->spec->queue->parts[i];
 	}
 	return 0;
 }
 
-/* A frozen job takes no signal until it continues. */
-static void kill_leader(struct job *j)
+static bool is_broken(const struct job *j)
+{
+	if (!job_is_under_way(j) || (!j->spec->queue->leader && !j->spec->queue->n_parts))
+		return false;
+	return is_on_dead_node(j) || (!j->life.is_killed && find_lost_part(j, is_on_dead_node));
+}
+
+/* Only SIGKILL gives up a job on a dead node. A frozen job would take no signal. */
+static void end_broken(struct job *j)
 {
 	if (job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		(void)job_freeze(j, false, NULL);
@@ -121,13 +134,14 @@ static void kill_leader(struct job *j)
 
 void parts_tick(struct mosixd *d)
 {
-	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
-		if (!j->spec->queue || job_has_ended(j) || j->life.is_killed)
+	for (struct job *j = jobs_first(d), *next; j; j = next) {
+		next = j->hh.next;
+		if (!j->spec->queue || job_has_ended(j))
 			continue;
-		if (j->spec->queue->leader && !is_claimed(j))
+		if (is_broken(j))
+			end_broken(j);
+		else if (j->spec->queue->leader && !j->life.is_killed && !is_claimed(j))
 			job_kill(j, "its job no longer needs this part");
-		else if (job_is_under_way(j) && find_lost_part(j))
-			kill_leader(j);
 	}
 }
 
@@ -172,19 +186,28 @@ struct waiting_job *parts_on_job_ended(const struct job *j)
 
 void parts_on_job_ending(struct job *j)
 {
-	const uint64_t lost = j->end.status && !j->end.lost ? find_lost_part(j) : 0;
+	const Mosix__QueueOptions *q = j->spec->queue;
+	uint64_t lost;
 
 	/* This is the usual end of a part, and no loss. */
-	if (j->spec->queue && j->spec->queue->leader && j->life.is_killed && !is_claimed(j)) {
+	if (q && q->leader && j->life.is_killed && !is_claimed(j)) {
 		j->end.status = 0;
 		j->end.lost = false;
 		*j->end.reason = '\0';
 	}
-	if (!lost || j->life.is_killed || j->spec->queue->was_told_to_end || job_may_start_again(j))
+	if (!q || !q->n_parts || !j->end.status || j->life.is_killed || q->was_told_to_end ||
+	    job_may_start_again(j))
 		return;
-	j->end.lost = true;
-	snprintf(j->end.reason, sizeof(j->end.reason),
-		 "its part %s on another node has ended, or that node is dead", jobid_str(lost).s);
+	/* MPI may notice a dead node first, and fail. */
+	lost = j->end.lost ? 0 : find_lost_part(j, is_on_silent_node);
+	j->end.lost |= lost != 0;
+	if (lost)
+		snprintf(j->end.reason, sizeof(j->end.reason),
+			 "its part %s on another node has ended, or that node is dead",
+			 jobid_str(lost).s);
+	else if (j->end.lost && is_on_dead_node(j))
+		snprintf(j->end.reason, sizeof(j->end.reason), "%s, its first node, is dead",
+			 node_title(j->d, j->copy.node));
 }
 
 /* ------------------------------------------------------------------ starts */

@@ -4,8 +4,8 @@
  * job that holds the room there, and runs mosix-rshd for the job's mosix-rsh. The job gathers its
  * parts while it waits, one grant at a time, and starts with the last grant.
  *
- * A part that no waiting or running job claims is killed, and so is a job that has lost a part.
- * These two rules are all the recovery: a new daemon lets a waiting job gather anew.
+ * A part that no waiting or running job claims is killed, and so is a job that has lost a part
+ * or a node. These two rules are all the recovery: a new daemon lets a waiting job gather anew.
  */
 #ifndef MOSIX_DAEMON_QUEUE_PARTS_H
 #define MOSIX_DAEMON_QUEUE_PARTS_H

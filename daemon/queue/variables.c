@@ -93,7 +93,7 @@ int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 
 #define LAUNCHER BINDIR "/mosix-rsh"
 
-enum scope { FOR_ALL, FOR_ONE_CPU, FOR_ONE_NODE, FOR_PARTS };
+enum scope { FOR_ALL, FOR_ONE_CPU, FOR_ONE_NODE, FOR_PARTS, FOR_CSH };
 
 /*
  * OMPI_MCA is for Open MPI 4, PRTE_MCA for 5, and HYDRA for MPICH. A row applies only if the job
@@ -127,10 +127,17 @@ static const struct {
 	{FOR_PARTS,
 	 {"HYDRA_LAUNCHER=rsh", "HYDRA_LAUNCHER_EXEC=" LAUNCHER,
 	  "HYDRA_BOOTSTRAP=", "HYDRA_BOOTSTRAP_EXEC="}},
+	/* Open MPI writes commands for the user's shell, unless it asks mosix-rsh for $SHELL. */
+	{FOR_CSH, {"OMPI_MCA_plm_rsh_assume_same_shell=0", "PRTE_MCA_plm_ssh_assume_same_shell=0"}},
 };
 
 static bool is_in_scope(const Mosix__JobSpec *s, enum scope scope)
 {
+	const ProtobufCBinaryData *shell = find(s, "SHELL=", strlen("SHELL="));
+
+	if (scope == FOR_CSH)
+		return s->queue->nodes > 1 && shell &&
+		       !memcmp(shell->data + shell->len - 3, "csh", 3);
 	if (scope == FOR_ONE_CPU)
 		return s->queue->cpus == 1;
 	return scope == FOR_ALL || scope == (s->queue->nodes > 1 ? FOR_PARTS : FOR_ONE_NODE);

@@ -64,7 +64,10 @@ one_node() { # MPI
 
 # A tree with one branch lets the first part start the second.
 from_part_to_part() {
-	assert_eq "$(queued --nodes 3 mpirun.openmpi --prtemca prte_rml_radix 1 ./openmpi)" "$(ranks_on 1 n1 n2 n3)"
+	here sh -c 'cat >agent && chmod +x agent' <<<$'#!/bin/sh\nhostname >>~/queue/callers\nexec mosix-rsh "$@"'
+	assert_eq "$(queued --nodes 3 mpirun.openmpi --prtemca rml_base_radix 1 --prtemca plm_ssh_agent /home/alice/queue/agent \
+		./openmpi)" "$(ranks_on 1 n1 n2 n3)"
+	assert_eq "$(here sort -u callers | wc -l)" 2
 }
 
 has_begun() { [ "$(here grep -c : out)" = 3 ]; }
@@ -86,9 +89,20 @@ faults() { # MPI
 	wait_for 10 has_no_process
 }
 
+# Open MPI believes that its launcher runs the user's login shell.
+with_csh() { # MPI
+	lab sh n1 sh -c 'ln -sf bash /usr/bin/tcsh && usermod -s /usr/bin/tcsh alice'
+	here env SHELL=/usr/bin/tcsh mosix-run -q --time-limit 120s --nodes 2 "mpirun.$1" "./$1" >"$test_tmp/out" || true
+	lab sh n1 usermod -s /bin/bash alice
+	assert_eq "$(grep -c :1 "$test_tmp/out")" 2
+}
+
 for mpi in openmpi mpich ${older:+openmpi4}; do
+	# See LIMITS in mosix-rsh(1).
+	[ $mpi != openmpi4 ] || for node in n2 n3; do lab sh $node ip link del mosix0; done
 	try "$mpi: a plain mpirun starts a rank on each CPU of --nodes, also with Slurm's variables" three_nodes $mpi
 	try "$mpi: ... and on each CPU of a job with one node, and pins none" one_node $mpi
 	try "$mpi: it survives kill -9 of all mosixd, and is lost with a part" faults $mpi
+	try "$mpi: it works for a user of tcsh" with_csh $mpi
 done
 try "Open MPI starts its daemons as a tree" from_part_to_part

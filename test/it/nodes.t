@@ -110,7 +110,7 @@ step "MPI's variables yield to the user's, and stay out of jobs that the job sub
 
 campaign || exit 0
 needs_fail_points
-on_exit "for n in n2 n3 n4; do lab start \$n; lab net \$n heal; done >/dev/null 2>&1; lab net n1 heal"
+on_exit "for n in n1 n2 n3 n4; do lab start \$n; lab net \$n heal; done >/dev/null 2>&1"
 
 makes_room() {
 	local small
@@ -227,16 +227,52 @@ dead_while_gathering() {
 }
 step "a node dies while the job gathers: it waits on" dead_while_gathering
 
-dead_while_running() {
+heal() { for n in n1 n2 n3 n4; do lab net $n heal; done; }
+is_dead() { here mosixctl nodes | grep -E "$1 .*dead"; }
+outage() {
 	local node
 	running
 	node=$(parts | awk '{ print $2; exit }')
-	lab kill "$node"
-	is_lost "$job"
-	boots "$node"
+	lab net "$node" cut
+	wait_for 60 is_dead "$node"
+	ends_with 0 "$(submit --on n1 sleep 2)"
+	heal
+	wait_for 30 no_link_down
+	completes
+}
+step "a running job outlasts a short outage of a part's node" outage
+
+home_reboots() {
+	job=$(wide -o /dev/null sh -c "$on_each" 'touch began.$(hostname); cd /; exec sleep 1000')
+	wait_for 20 here test -e began.n2 -a -e began.n3 -a -e began.n4
+	lab kill n1
+	boots n1
+	wait_for 60 has_parts 2
+	assert_match "$(here mosixctl ps -o state "$job")" running
+	wait_for 20 here mosixctl kill "$job"
+	ends_with 143 "$job"
 	wait_for 20 no_part_left
 }
-step "a part's node dies: the whole job is lost" dead_while_running
+step "a job and its parts are found again after a reboot of home" home_reboots
+
+dead_while_running() {
+	local node
+	test_number dead-nodes/margin-ms 500 n1
+	lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	running --retry 1
+	node=$(parts | awk '{ print $2; exit }')
+	lab kill "$node"
+	wait_for 60 no_part_left
+	boots "$node"
+	wait_for 60 has_lines began 6
+	node=$(node_of "$job" | xargs)
+	lab kill "$node"
+	is_lost "$job"
+	wait_for 20 no_part_left
+	boots "$node"
+	lab sh n1 sh -c ': >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+}
+step "the death of a part's node, or of the first node, ends the whole job; --retry runs it again" dead_while_running
 
 # Each process of a job holds a connection to the witness of its node, who so sees even the end of a killed one.
 witness='
@@ -289,7 +325,7 @@ never_twice() {
 		else
 			lab split "$node" n$((1 + RANDOM % 4))
 			wait_for 30 lacks_links
-			for node in n1 n2 n3 n4; do lab net $node heal; done
+			heal
 		fi
 		wait_for 60 has_more_starts $(($(starts) + 4))
 	done
