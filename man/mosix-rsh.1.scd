@@ -74,8 +74,8 @@ That of the command, or 125 if *mosix-rsh* fails.
 
 # LIMITS
 
-Open MPI 4 hangs if two nodes have a device with the same address, as it does over *ssh*. That is so
-for _docker0_, and for _mosix0_ on the homes of jobs with *--net*. Name the right device, as in
+Open MPI 4 fails or hangs if two nodes have a device with the same address. That is so for
+_docker0_, and for _mosix0_ on the homes of jobs with *--net*. Name the right device, as in
 *--mca btl_tcp_if_include eth0*.
 
 # EXAMPLES

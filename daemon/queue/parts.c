@@ -92,17 +92,20 @@ static bool is_claimed(const struct job *part)
 	return find_waiting_leader(part) || (q && lists(q->parts, q->n_parts, part->id));
 }
 
+static bool is_on_silent_node(const struct job *j)
+{
+	const struct node *n = nodes_find(j->d, j->copy.node);
+
+	return !n || node_is_lost(n);
+}
+
 /* A job outlasts the same outage as one with a deputy, even if it is detached. */
 static bool is_on_dead_node(const struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	return !n || n->reported_lost;
-}
-
-static bool is_on_silent_node(const struct job *j)
-{
-	return is_on_dead_node(j) || node_is_lost(nodes_find(j->d, j->copy.node));
+	/* A node that has returned keeps that mark until the next step of gossip. */
+	return !n || (n->reported_lost && node_is_lost(n));
 }
 
 /* Returns a part of @j that has ended or @is_away, or 0. */

@@ -14,6 +14,7 @@
 #include "common/config/settings.h"
 #include "common/job_id.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/start/spec.h"
 
 static bool begins_with(const ProtobufCBinaryData *variable, const char *text, size_t len)
 {
@@ -178,9 +179,12 @@ static int set_mpi_defaults(Mosix__JobSpec *s)
 	return fclose(f) == 0 && r == 0 ? set(s, prefix, list) : -ENOMEM;
 }
 
+/* Open MPI 4 may hang if its hosts are a mix of names and addresses. */
 static const char *host_of(const struct node *n)
 {
-	return *n->name ? n->name : inet_ntoa(n->addr);
+	const char *name = *n->name ? n->name : job_spec_further_name(n);
+
+	return name ? name : inet_ntoa(n->addr);
 }
 
 /* Has a line for each CPU, which all MPIs understand. A job with one node may move. */

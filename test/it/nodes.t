@@ -265,7 +265,7 @@ dead_while_running() {
 	wait_for 60 no_part_left
 	boots "$node"
 	wait_for 60 has_lines began 6
-	node=$(node_of "$job" | xargs)
+	node=$(here mosixctl ps -o node | tail -n +2 | xargs)
 	lab kill "$node"
 	is_lost "$job"
 	wait_for 20 no_part_left

@@ -356,20 +356,34 @@ static char *read_hosts(const char *path)
 	return steal_ptr(text);
 }
 
+const char *job_spec_further_name(const struct node *n)
+{
+	const char *name = node_info(n) ? node_info(n)->hostname : NULL;
+
+	if (!name || map_name_problem(name) || !strcasecmp(name, n->name))
+		return NULL;
+	for (const struct node *m = nodes_first(n->d); m; m = m->hh.next) {
+		const char *other = node_info(m) ? node_info(m)->hostname : NULL;
+
+		if (m != n && (!strcasecmp(name, m->name) || (other && !strcasecmp(name, other))))
+			return NULL;
+	}
+	return name;
+}
+
 /* A part starts before the other nodes of its job are known, so it needs the names of all. */
 static size_t list_node_names(struct mosixd *d, struct home_host *ret)
 {
 	size_t count = 0;
 
 	for (const struct node *n = nodes_first(d); n; n = n->hh.next) {
-		const char *own = node_info(n) ? node_info(n)->hostname : NULL;
+		const char *own = job_spec_further_name(n);
 
 		if (!node_is_known(n))
 			continue;
 		if (*n->name)
 			ret[count++] = (struct home_host){n->name, n->addr, true, false};
-		if (own && !map_name_problem(own) && strcasecmp(own, n->name) != 0 &&
-		    !nodes_find_text(d, own))
+		if (own)
 			ret[count++] = (struct home_host){own, n->addr, true, false};
 	}
 	return count;

@@ -9,6 +9,8 @@
 int job_spec_check(const struct client *c, Mosix__JobSpec *spec, struct err *e);
 /* Describes this node as it is now. job_spec_check() does that, unless the job waits detached. */
 int job_spec_complete(struct mosixd *d, Mosix__JobSpec *spec, struct err *e);
+/* Returns the host name of @n if it differs from the node's name, and no other node has it. */
+const char *job_spec_further_name(const struct node *n);
 /* Gives the job its own network if that is the default and its user has not declined it. */
 int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e);
 /* Moves the descriptors and process IDs of @m into its spec, and checks them. */
