@@ -3,6 +3,7 @@
 #include "cli/rsh/call.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/signalfd.h>
@@ -13,12 +14,11 @@
 #include "cli/rsh/wire.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
-#include "common/fail_point.h"
 #include "common/fd.h"
 
 #define DIAL_MS 25
 /* Dials measure the wait, because the clock runs on while the job is frozen. */
-#define DIALS_MAX (TEST_NUMBER("rsh/dial-seconds", 120) * 1000 / DIAL_MS)
+#define DIALS_MAX (120000 / DIAL_MS)
 #define LOSS_SECONDS 2
 
 /* ------------------------------------------------------------------ finding the server */
@@ -64,10 +64,9 @@ static struct chan *await_answer(struct chan *tries[RSH_CANDIDATES], int64_t unt
 static struct chan *find_server(struct in_addr address, const struct rsh_secret *secret)
 {
 	struct chan *tries[RSH_CANDIDATES] = {0}, *found = NULL;
-	const int64_t dials = DIALS_MAX;
 
-	for (int64_t n = 0; !found && n < dials; n++) {
-		const size_t i = (size_t)n % RSH_CANDIDATES;
+	for (size_t n = 0; !found && n < DIALS_MAX; n++) {
+		const size_t i = n % RSH_CANDIDATES;
 
 		if (!tries[i])
 			tries[i] = dial(address, secret->ports[i], secret);
@@ -82,12 +81,12 @@ static struct chan *find_server(struct in_addr address, const struct rsh_secret 
 
 static int send_request(struct chan *c, const char *command, struct err *e)
 {
-	_cleanup_free_ char *directory = getcwd(NULL, 0);
+	char directory[PATH_MAX];
 	const struct rsh_request request = {umask(0), directory, command, environ};
 	struct packer p = {0};
 	int r;
 
-	if (!directory)
+	if (!getcwd(directory, sizeof(directory)))
 		return err_sys(e, -errno, "cannot find the current directory");
 	rsh_request_pack(&p, &request);
 	r = p.failed ? -ENOMEM : chan_send(c, RSH_REQUEST, p.data, p.len, -1);

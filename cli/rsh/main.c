@@ -53,13 +53,10 @@ static int mimic(int status)
 /* Returns a wait status, or a negative errno with @e set. */
 static int run(const char *host, const char *command, struct err *e)
 {
-	const char *nodes = getenv("MOSIX_RSH_NODES"), *shell = getenv("SHELL");
+	const char *nodes = getenv("MOSIX_RSH_NODES");
 	struct in_addr address;
 	int r;
 
-	/* Open MPI asks for $SHELL to learn which syntax we take. */
-	if (shell && fnmatch("*csh", shell, 0) == 0)
-		(void)setenv("SHELL", "/bin/sh", true);
 	if (!nodes) {
 		execl(MOSIX_BINDIR "/mosix-run", "mosix-run", "--resident", "--close-fds",
 		      "--wait-all", "--name", "rsh", "--node", host, "/bin/sh", "-c", "--", command,
@@ -84,6 +81,7 @@ static int run(const char *host, const char *command, struct err *e)
 int main(int argc, char **argv)
 {
 	_cleanup_free_ char *command = NULL;
+	const char *shell = getenv("SHELL");
 	struct err e = {"out of memory"};
 	int r;
 
@@ -103,6 +101,9 @@ int main(int argc, char **argv)
 		fputs(USAGE, stderr);
 		return RSH_EXIT_FAILED;
 	}
+	/* Open MPI asks for $SHELL to learn which syntax we take. */
+	if (shell && fnmatch("*csh", shell, 0) == 0)
+		(void)setenv("SHELL", "/bin/sh", true);
 	command = join(argv + optind + 1);
 	r = command ? run(argv[optind], command, &e) : -ENOMEM;
 	if (r >= 0)
