@@ -51,7 +51,9 @@ bool parts_are_missing(const struct waiting_job *w)
 
 bool parts_are_starting(const struct waiting_job *w)
 {
-	return w->parts && w->parts->grant.node;
+	/* A job holds its parts only for a moment before it starts, unless a test pauses it. */
+	return w->parts && (w->parts->grant.node ||
+			    (!parts_are_missing(w) && TEST_NUMBER("queue/pause-with-parts", 0)));
 }
 
 bool parts_are_overdue(const struct waiting_job *w)

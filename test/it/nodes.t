@@ -20,12 +20,6 @@ no_part_left() { [ -z "$(parts)" ] && [ -z "$(each_node_up pgrep -x mosix-rshd)"
 has_lines() { [ "$(here sh -c "cat $1 | wc -l")" -ge "$2" ]; }
 is_lost() { assert_match "$(here timeout 150 mosixctl wait --json "$1")" '"lost": true'; }
 
-# gathering [OPTION...]: sets $job, which holds n2 and n3, and $blocker, which keeps it from n4
-gathering() {
-	blocker=$(occupy n4)
-	job=$(wide "$@")
-	wait_for 20 has_parts 2
-}
 # running [OPTION...]: sets $job, which has a command on each node until the file "go" exists
 running() {
 	job=$(wide "$@" sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended")
@@ -50,9 +44,11 @@ attached() {
 step "an attached job runs commands on all its nodes, and its parts end with it" attached
 
 all_or_none() {
-	local small
-	gathering sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended"
-	state_is "$job" waiting
+	local small blocker
+	blocker=$(occupy n4)
+	job=$(wide sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended")
+	wait_for 10 explains "$job" 'n4, has 0 of.*holds 0 of the 3 nodes'
+	ends_with 0 "$(submit --on n2 --priority 1 true)"
 	here test ! -e began
 	here mosixctl kill "$blocker"
 	wait_for 20 has_lines began 3
@@ -111,6 +107,19 @@ step "MPI's variables yield to the user's, and stay out of jobs that the job sub
 campaign || exit 0
 needs_fail_points
 on_exit "for n in n1 n2 n3 n4; do lab start \$n; lab net \$n heal; done >/dev/null 2>&1"
+
+# gathering [OPTION...]: sets $job, which holds n2 and n3, and takes n4 only after "go_on"
+gathering() {
+	test_number queue/pause-with-parts 1 n1
+	job=$(wide "$@")
+	wait_for 20 has_parts 2
+}
+unpause() { test_number queue/pause-with-parts 0 n1; }
+go_on() { unpause && here mosixctl continue "$job"; }
+step() {
+	unpause
+	try "$1" afresh_and "$2"
+}
 
 makes_room() {
 	local small
@@ -175,13 +184,10 @@ drained() {
 	wait_for 10 no_part_left
 	lab sh n2 mosixctl undrain
 	wait_for 30 has_parts 2
-	lab sh n4 mosixctl block
-	wait_for 20 no_part_left
-	lab sh n4 mosixctl unblock
-	here mosixctl kill "$blocker"
+	go_on
 	ends_with 0 "$job"
 }
-step "a job that gathers gives its nodes back if one is drained, or the last one is blocked" drained
+step "a job that gathers gives its nodes back if one is drained" drained
 
 crashes() {
 	local node
@@ -190,7 +196,7 @@ crashes() {
 		crash $node
 		wait_for 30 has_parts 2
 	done
-	here mosixctl kill "$blocker"
+	go_on
 	wait_for 30 has_lines began 3
 	for node in n1 n2 n3 n4; do crash $node; done
 	wait_for 20 no_link_down
@@ -221,7 +227,7 @@ dead_while_gathering() {
 	lab kill n2
 	wait_for 60 fails lab sh n3 pgrep -x mosix-rshd
 	boots n2
-	here mosixctl kill "$blocker"
+	go_on
 	ends_with 0 "$job"
 	wait_for 20 no_part_left
 }
