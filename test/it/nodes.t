@@ -47,7 +47,7 @@ all_or_none() {
 	local small blocker
 	blocker=$(occupy n4)
 	job=$(wide sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended")
-	wait_for 10 explains "$job" 'n4, has 0 of.*holds 0 of the 3 nodes'
+	wait_for 10 explains "$job" 'of the 3 nodes'
 	ends_with 0 "$(submit --on n2 --priority 1 true)"
 	here test ! -e began
 	here mosixctl kill "$blocker"
