@@ -168,3 +168,15 @@ strangers() {
 	PY
 }
 step "a late server, strangers on its ports and idle connections break no call" strangers
+
+# MPICH sends with sendmsg(), and a call that the guest holds puts the sender to sleep.
+sends_freely() {
+	assert_between "$(here mosix-run --resident -n n2 python3 -c 'import resource, socket
+ours, theirs = socket.socketpair()
+before = resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw
+for _ in range(2000):
+    ours.sendmsg([b"x"])
+    theirs.recv(1)
+print(resource.getrusage(resource.RUSAGE_SELF).ru_nvcsw - before)')" 0 200 "sleeps"
+}
+step "the guest holds no sendmsg() of a resident job" sends_freely

@@ -23,6 +23,7 @@
 #include "ckpt/process/far_semaphore.h"
 #include "common/array.h"
 #include "job/carried/filter_words.h"
+#include "job/container/descriptor_spec.h"
 #include "job/guest/tether/shared_input.h"
 
 #define APPEND(to, count, part) \
@@ -272,7 +273,9 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, foreign_i386_ipc);
 	APPEND(ret, count, native);
 	count += traps_build(&c->traps, ret + count);
-	if (is_away && job_copy_carries(c))
+	/* A resident job gets no stand-in later. To hold sendmsg() halves MPICH's bandwidth. */
+	if (is_away && job_copy_carries(c) &&
+	    (!spec->resident || descriptor_spec_has_carried(spec)))
 		APPEND(ret, count, stand_ins);
 	if (holds_sharing && job_copy_carries(c))
 		APPEND(ret, count, accepts);
