@@ -116,9 +116,9 @@ gathering() {
 }
 unpause() { test_number queue/pause-with-parts 0 n1; }
 go_on() { unpause && here mosixctl continue "$job"; }
-step() {
+long_step() {
 	unpause
-	try "$1" afresh_and "$2"
+	step "$@"
 }
 
 makes_room() {
@@ -129,7 +129,7 @@ makes_room() {
 	wait_for 10 state_is "$small" running
 	assert_match "$(node_of "$small")" '^n1|home'
 }
-step "a running job moves to make room" makes_room
+long_step "a running job moves to make room" makes_room
 
 one_node() {
 	requires "needs two CPUs" test "$cpus" -ge 2
@@ -143,7 +143,7 @@ one_node() {
 	assert_eq "$(here mosix-run -q --cpus 2 sh -c 'wc -l <$MOSIX_NODE_FILE')" 2
 	here mosix-run --restore saved
 }
-step "a job with one node has its node file after a move and a restore" one_node
+long_step "a job with one node has its node file after a move and a restore" one_node
 
 stopped_while_gathering() {
 	gathering true
@@ -159,7 +159,7 @@ stopped_while_gathering() {
 	kill_listed n1 pgrep -x mosix-run
 	wait_for 10 no_part_left
 }
-step "freeze, kill and the death of its mosix-run free the nodes that a job has gathered" stopped_while_gathering
+long_step "freeze, kill and the death of its mosix-run free the nodes that a job has gathered" stopped_while_gathering
 
 stopped_while_running() {
 	running
@@ -175,7 +175,7 @@ stopped_while_running() {
 	ends_with 124 "$(wide --time-limit 2s sh -c "$on_each" 'sleep 1000')"
 	wait_for 10 no_part_left
 }
-step "kill and the time limit leave no part behind" stopped_while_running
+long_step "kill and the time limit leave no part behind" stopped_while_running
 
 drained() {
 	on_exit "lab sh n2 mosixctl undrain >/dev/null"
@@ -187,7 +187,7 @@ drained() {
 	go_on
 	ends_with 0 "$job"
 }
-step "a job that gathers gives its nodes back if one is drained" drained
+long_step "a job that gathers gives its nodes back if one is drained" drained
 
 crashes() {
 	local node
@@ -203,7 +203,7 @@ crashes() {
 	completes
 	assert_eq "$(here grep -c '' began)" 3
 }
-step "kill -9 of any mosixd harms no job, whether it gathers or runs" crashes
+long_step "kill -9 of any mosixd harms no job, whether it gathers or runs" crashes
 
 array() {
 	local array
@@ -216,7 +216,7 @@ array() {
 	ends_with 143 "$array"
 	wait_for 10 no_part_left
 }
-step "each task of an array gets its own nodes" array
+long_step "each task of an array gets its own nodes" array
 
 boots() {
 	lab start "$1"
@@ -231,7 +231,7 @@ dead_while_gathering() {
 	ends_with 0 "$job"
 	wait_for 20 no_part_left
 }
-step "a node dies while the job gathers: it waits on" dead_while_gathering
+long_step "a node dies while the job gathers: it waits on" dead_while_gathering
 
 heal() { for n in n1 n2 n3 n4; do lab net $n heal; done; }
 is_dead() { here mosixctl nodes | grep -E "$1 .*dead"; }
@@ -246,7 +246,7 @@ outage() {
 	wait_for 30 no_link_down
 	completes
 }
-step "a running job outlasts a short outage of a part's node" outage
+long_step "a running job outlasts a short outage of a part's node" outage
 
 home_reboots() {
 	job=$(wide -o /dev/null sh -c "$on_each" 'touch began.$(hostname); cd /; exec sleep 1000')
@@ -259,7 +259,7 @@ home_reboots() {
 	ends_with 143 "$job"
 	wait_for 20 no_part_left
 }
-step "a job and its parts are found again after a reboot of home" home_reboots
+long_step "a job and its parts are found again after a reboot of home" home_reboots
 
 dead_while_running() {
 	local node
@@ -278,7 +278,7 @@ dead_while_running() {
 	boots "$node"
 	lab sh n1 sh -c ': >/etc/mosix/mosixd.conf; systemctl reload mosixd'
 }
-step "the death of a part's node, or of the first node, ends the whole job; --retry runs it again" dead_while_running
+long_step "the death of a part's node, or of the first node, ends the whole job; --retry runs it again" dead_while_running
 
 # Each process of a job holds a connection to the witness of its node, who so sees even the end of a killed one.
 witness='
@@ -345,4 +345,4 @@ never_twice() {
 	done
 	echo "# $(starts) starts"
 }
-step "no node grants more CPUs than it has, while daemons are killed and links are cut" never_twice
+long_step "no node grants more CPUs than it has, while daemons are killed and links are cut" never_twice
