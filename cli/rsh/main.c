@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* mosix-rsh runs a shell command on a node, as rsh would; see mosix-rsh(1). */
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -80,6 +81,7 @@ static int run(const char *host, const char *command, struct err *e)
 int main(int argc, char **argv)
 {
 	_cleanup_free_ char *command = NULL;
+	const char *shell = getenv("SHELL");
 	struct err e = {"out of memory"};
 	int r;
 
@@ -99,6 +101,9 @@ int main(int argc, char **argv)
 		fputs(USAGE, stderr);
 		return RSH_EXIT_FAILED;
 	}
+	/* Open MPI asks for $SHELL to learn which syntax we take. */
+	if (shell && fnmatch("*csh", shell, 0) == 0)
+		(void)setenv("SHELL", "/bin/sh", true);
 	command = join(argv + optind + 1);
 	r = command ? run(argv[optind], command, &e) : -ENOMEM;
 	if (r >= 0)

@@ -14,6 +14,7 @@
 #include "common/config/settings.h"
 #include "common/job_id.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/start/spec.h"
 #include "job/gpus/driver.h"
 #include "policy/queue/cards.h"
 
@@ -137,7 +138,7 @@ int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 
 #define LAUNCHER BINDIR "/mosix-rsh"
 
-enum scope { FOR_ALL, FOR_ONE_CPU, FOR_ONE_NODE, FOR_PARTS };
+enum scope { FOR_ALL, FOR_ONE_CPU, FOR_ONE_NODE, FOR_PARTS, FOR_CSH };
 
 /*
  * OMPI_MCA is for Open MPI 4, PRTE_MCA for 5, and HYDRA for MPICH. A row applies only if the job
@@ -171,10 +172,17 @@ static const struct {
 	{FOR_PARTS,
 	 {"HYDRA_LAUNCHER=rsh", "HYDRA_LAUNCHER_EXEC=" LAUNCHER,
 	  "HYDRA_BOOTSTRAP=", "HYDRA_BOOTSTRAP_EXEC="}},
+	/* Open MPI writes commands for the user's shell, unless it asks mosix-rsh for $SHELL. */
+	{FOR_CSH, {"OMPI_MCA_plm_rsh_assume_same_shell=0", "PRTE_MCA_plm_ssh_assume_same_shell=0"}},
 };
 
 static bool is_in_scope(const Mosix__JobSpec *s, enum scope scope)
 {
+	const ProtobufCBinaryData *shell = find(s, "SHELL=", strlen("SHELL="));
+
+	if (scope == FOR_CSH)
+		return s->queue->nodes > 1 && shell &&
+		       !memcmp(shell->data + shell->len - 3, "csh", 3);
 	if (scope == FOR_ONE_CPU)
 		return s->queue->cpus == 1;
 	return scope == FOR_ALL || scope == (s->queue->nodes > 1 ? FOR_PARTS : FOR_ONE_NODE);
@@ -215,9 +223,12 @@ static int set_mpi_defaults(Mosix__JobSpec *s)
 	return fclose(f) == 0 && r == 0 ? set(s, prefix, list) : -ENOMEM;
 }
 
+/* Open MPI 4 may hang if its hosts are a mix of names and addresses. */
 static const char *host_of(const struct node *n)
 {
-	return *n->name ? n->name : inet_ntoa(n->addr);
+	const char *name = *n->name ? n->name : job_spec_further_name(n);
+
+	return name ? name : inet_ntoa(n->addr);
 }
 
 /* Has a line for each CPU, which all MPIs understand. A job with one node may move. */

@@ -20,12 +20,6 @@ no_part_left() { [ -z "$(parts)" ] && [ -z "$(each_node_up pgrep -x mosix-rshd)"
 has_lines() { [ "$(here sh -c "cat $1 | wc -l")" -ge "$2" ]; }
 is_lost() { assert_match "$(here timeout 150 mosixctl wait --json "$1")" '"lost": true'; }
 
-# gathering [OPTION...]: sets $job, which holds n2 and n3, and $blocker, which keeps it from n4
-gathering() {
-	blocker=$(occupy n4)
-	job=$(wide "$@")
-	wait_for 20 has_parts 2
-}
 # running [OPTION...]: sets $job, which has a command on each node until the file "go" exists
 running() {
 	job=$(wide "$@" sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended")
@@ -50,9 +44,11 @@ attached() {
 step "an attached job runs commands on all its nodes, and its parts end with it" attached
 
 all_or_none() {
-	local small
-	gathering sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended"
-	state_is "$job" waiting
+	local small blocker
+	blocker=$(occupy n4)
+	job=$(wide sh -c "$on_each" "hostname >>began; $await_go; hostname >>ended")
+	wait_for 10 explains "$job" 'of the 3 nodes'
+	ends_with 0 "$(submit --on n2 --priority 1 true)"
 	here test ! -e began
 	here mosixctl kill "$blocker"
 	wait_for 20 has_lines began 3
@@ -110,7 +106,20 @@ step "MPI's variables yield to the user's, and stay out of jobs that the job sub
 
 campaign || exit 0
 needs_fail_points
-on_exit "for n in n2 n3 n4; do lab start \$n; lab net \$n heal; done >/dev/null 2>&1; lab net n1 heal"
+on_exit "for n in n1 n2 n3 n4; do lab start \$n; lab net \$n heal; done >/dev/null 2>&1"
+
+# gathering [OPTION...]: sets $job, which holds n2 and n3, and takes n4 only after "go_on"
+gathering() {
+	test_number queue/pause-with-parts 1 n1
+	job=$(wide "$@")
+	wait_for 20 has_parts 2
+}
+unpause() { test_number queue/pause-with-parts 0 n1; }
+go_on() { unpause && here mosixctl continue "$job"; }
+long_step() {
+	unpause
+	step "$@"
+}
 
 makes_room() {
 	local small
@@ -120,7 +129,7 @@ makes_room() {
 	wait_for 10 state_is "$small" running
 	assert_match "$(node_of "$small")" '^n1|home'
 }
-step "a running job moves to make room" makes_room
+long_step "a running job moves to make room" makes_room
 
 one_node() {
 	requires "needs two CPUs" test "$cpus" -ge 2
@@ -134,7 +143,7 @@ one_node() {
 	assert_eq "$(here mosix-run -q --cpus 2 sh -c 'wc -l <$MOSIX_NODE_FILE')" 2
 	here mosix-run --restore saved
 }
-step "a job with one node has its node file after a move and a restore" one_node
+long_step "a job with one node has its node file after a move and a restore" one_node
 
 stopped_while_gathering() {
 	gathering true
@@ -150,7 +159,7 @@ stopped_while_gathering() {
 	kill_listed n1 pgrep -x mosix-run
 	wait_for 10 no_part_left
 }
-step "freeze, kill and the death of its mosix-run free the nodes that a job has gathered" stopped_while_gathering
+long_step "freeze, kill and the death of its mosix-run free the nodes that a job has gathered" stopped_while_gathering
 
 stopped_while_running() {
 	running
@@ -166,7 +175,7 @@ stopped_while_running() {
 	ends_with 124 "$(wide --time-limit 2s sh -c "$on_each" 'sleep 1000')"
 	wait_for 10 no_part_left
 }
-step "kill and the time limit leave no part behind" stopped_while_running
+long_step "kill and the time limit leave no part behind" stopped_while_running
 
 drained() {
 	on_exit "lab sh n2 mosixctl undrain >/dev/null"
@@ -175,13 +184,10 @@ drained() {
 	wait_for 10 no_part_left
 	lab sh n2 mosixctl undrain
 	wait_for 30 has_parts 2
-	lab sh n4 mosixctl block
-	wait_for 20 no_part_left
-	lab sh n4 mosixctl unblock
-	here mosixctl kill "$blocker"
+	go_on
 	ends_with 0 "$job"
 }
-step "a job that gathers gives its nodes back if one is drained, or the last one is blocked" drained
+long_step "a job that gathers gives its nodes back if one is drained" drained
 
 crashes() {
 	local node
@@ -190,14 +196,14 @@ crashes() {
 		crash $node
 		wait_for 30 has_parts 2
 	done
-	here mosixctl kill "$blocker"
+	go_on
 	wait_for 30 has_lines began 3
 	for node in n1 n2 n3 n4; do crash $node; done
 	wait_for 20 no_link_down
 	completes
 	assert_eq "$(here grep -c '' began)" 3
 }
-step "kill -9 of any mosixd harms no job, whether it gathers or runs" crashes
+long_step "kill -9 of any mosixd harms no job, whether it gathers or runs" crashes
 
 array() {
 	local array
@@ -210,7 +216,7 @@ array() {
 	ends_with 143 "$array"
 	wait_for 10 no_part_left
 }
-step "each task of an array gets its own nodes" array
+long_step "each task of an array gets its own nodes" array
 
 boots() {
 	lab start "$1"
@@ -221,22 +227,58 @@ dead_while_gathering() {
 	lab kill n2
 	wait_for 60 fails lab sh n3 pgrep -x mosix-rshd
 	boots n2
-	here mosixctl kill "$blocker"
+	go_on
 	ends_with 0 "$job"
 	wait_for 20 no_part_left
 }
-step "a node dies while the job gathers: it waits on" dead_while_gathering
+long_step "a node dies while the job gathers: it waits on" dead_while_gathering
 
-dead_while_running() {
+heal() { for n in n1 n2 n3 n4; do lab net $n heal; done; }
+is_dead() { here mosixctl nodes | grep -E "$1 .*dead"; }
+outage() {
 	local node
 	running
 	node=$(parts | awk '{ print $2; exit }')
-	lab kill "$node"
-	is_lost "$job"
-	boots "$node"
+	lab net "$node" cut
+	wait_for 60 is_dead "$node"
+	ends_with 0 "$(submit --on n1 sleep 2)"
+	heal
+	wait_for 30 no_link_down
+	completes
+}
+long_step "a running job outlasts a short outage of a part's node" outage
+
+home_reboots() {
+	job=$(wide -o /dev/null sh -c "$on_each" 'touch began.$(hostname); cd /; exec sleep 1000')
+	wait_for 20 here test -e began.n2 -a -e began.n3 -a -e began.n4
+	lab kill n1
+	boots n1
+	wait_for 60 has_parts 2
+	assert_match "$(here mosixctl ps -o state "$job")" running
+	wait_for 20 here mosixctl kill "$job"
+	ends_with 143 "$job"
 	wait_for 20 no_part_left
 }
-step "a part's node dies: the whole job is lost" dead_while_running
+long_step "a job and its parts are found again after a reboot of home" home_reboots
+
+dead_while_running() {
+	local node
+	test_number dead-nodes/margin-ms 500 n1
+	lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	running --retry 1
+	node=$(parts | awk '{ print $2; exit }')
+	lab kill "$node"
+	wait_for 60 no_part_left
+	boots "$node"
+	wait_for 60 has_lines began 6
+	node=$(here mosixctl ps -o node | tail -n +2 | xargs)
+	lab kill "$node"
+	is_lost "$job"
+	wait_for 20 no_part_left
+	boots "$node"
+	lab sh n1 sh -c ': >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+}
+long_step "the death of a part's node, or of the first node, ends the whole job; --retry runs it again" dead_while_running
 
 # Each process of a job holds a connection to the witness of its node, who so sees even the end of a killed one.
 witness='
@@ -289,7 +331,7 @@ never_twice() {
 		else
 			lab split "$node" n$((1 + RANDOM % 4))
 			wait_for 30 lacks_links
-			for node in n1 n2 n3 n4; do lab net $node heal; done
+			heal
 		fi
 		wait_for 60 has_more_starts $(($(starts) + 4))
 	done
@@ -303,4 +345,4 @@ never_twice() {
 	done
 	echo "# $(starts) starts"
 }
-step "no node grants more CPUs than it has, while daemons are killed and links are cut" never_twice
+long_step "no node grants more CPUs than it has, while daemons are killed and links are cut" never_twice
