@@ -36,6 +36,16 @@ failure() {
 }
 step "a failed task fails the array; --after-any runs all the same" failure
 
+output_names() {
+	local array
+	here mkdir d1 d2
+	array=$(here mosix-run --array 1-2 -o 'd%a/out-%a.txt' sh -c 'echo $MOSIX_INDEX' 2>&1)
+	assert_match "$array" '^1\.[0-9]+$'
+	ends_with 0 "$array"
+	assert_eq "$(here cat d1/out-1.txt d2/out-2.txt | xargs)" "1 2"
+}
+step "%a names each task's output, without a warning" output_names
+
 limit_and_kill() {
 	local array
 	array=$(here mosix-run --array 1-100000%1 -o /dev/null sh -c 'echo $MOSIX_INDEX >>ran; exec sleep 1000')

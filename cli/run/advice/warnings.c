@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -152,6 +153,35 @@ static void warn_of_large_hosts(const struct run_opts *o)
 			  HOME_HOSTS_MAX >> 10);
 }
 
+/* Returns the output's name for the first task of an array, or NULL. */
+static char *name_first_output(const char *pattern, const Mosix__TaskArray *array)
+{
+	char *name = NULL;
+	size_t len;
+	FILE *f = open_memstream(&name, &len);
+
+	if (!f)
+		return NULL;
+	for (const char *mark; (mark = strstr(pattern, "%a")); pattern = mark + 2)
+		fprintf(f, "%.*s%u", (int)(mark - pattern), pattern, array->ranges[0]);
+	fputs(pattern, f);
+	return fclose(f) == 0 ? name : NULL;
+}
+
+static void warn_of_output(const struct run_opts *o)
+{
+	const Mosix__TaskArray *array = o->queue && o->output ? o->queue->array : NULL;
+	_cleanup_free_ char *first = array ? name_first_output(o->output, array) : NULL;
+	const char *output = first ? first : o->output;
+	struct err e;
+
+	if (o->queue && o->detach && pitfall_in_output(output, &e))
+		voice_say(&voice, "%s", e.text);
+	if (output && pitfall_in_name(output, &e))
+		voice_say(&voice, "%s; with --queue and no --output, each job gets its own",
+			  e.text);
+}
+
 void warn_of_command(const struct run_opts *o, char *const *argv)
 {
 	struct err e;
@@ -165,11 +195,7 @@ void warn_of_command(const struct run_opts *o, char *const *argv)
 	if (o->restore || (!o->queue && !o->detach))
 		return;
 	warn_of_program(o);
-	if (o->queue && o->detach && pitfall_in_output(o->output, &e))
-		voice_say(&voice, "%s", e.text);
-	if (o->output && pitfall_in_name(o->output, &e))
-		voice_say(&voice, "%s; with --queue and no --output, each job gets its own",
-			  e.text);
+	warn_of_output(o);
 	for (; o->detach && o->wait_all && argv < o->argv; argv++)
 		if (!strcmp(*argv, "--wait"))
 			voice_say(&voice, "--wait means --wait-all here; 'mosixctl wait JOB' waits "
