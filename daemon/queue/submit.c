@@ -105,6 +105,27 @@ static int check_after(struct mosixd *d, const Mosix__JobSpec *s, struct err *e)
 	return 0;
 }
 
+static size_t count_job(const uint64_t *list, size_t count, uint64_t job)
+{
+	size_t found = 0;
+
+	for (size_t i = 0; i < count; i++)
+		found += list[i] == job;
+	return found;
+}
+
+/* A job that both --after and --after-any name must succeed. `after` lists it for each of them. */
+static void prefer_after(Mosix__QueueOptions *q)
+{
+	for (size_t i = q->n_after_any; i-- > 0;) {
+		const uint64_t job = q->after_any[i];
+
+		if (count_job(q->after, q->n_after, job) >
+		    count_job(q->after_any, q->n_after_any, job))
+			q->after_any[i] = q->after_any[--q->n_after_any];
+	}
+}
+
 /* Returns the last known CPUs of @n, or 0 if they are not known. */
 static uint32_t count_cpus(const struct node *n)
 {
@@ -223,6 +244,7 @@ static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
 	     waiting_charge_tasks(c->uid, count_tasks(s->queue->array), e) < 0) ||
 	    job_set_number(c->d, s, e) < 0 || set_default_output(s, e) < 0)
 		return -EINVAL;
+	prefer_after(s->queue);
 	w = waiting_add(m, node, &c->process, e);
 	if (!w)
 		return -ENOMEM;

@@ -36,6 +36,15 @@ failure() {
 }
 step "a failed task fails the array; --after-any runs all the same" failure
 
+both_kinds() {
+	local first second
+	first=$(submit sh -c "$await_go; exit 3")
+	second=$(submit --after "$first" --after-any "$first" true)
+	here touch go
+	ends_with 125 "$second"
+}
+step "--after-any does not weaken --after for the same job" both_kinds
+
 output_names() {
 	local array
 	here mkdir d1 d2
