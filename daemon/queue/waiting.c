@@ -3,6 +3,7 @@
 #include "daemon/queue/waiting.h"
 
 #include <errno.h>
+#include <search.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include <utlist.h>
@@ -44,6 +45,7 @@ struct queue_user {
 static struct ledger *ledger;
 static struct waiting_job *table;
 static struct task_array *arrays;
+static void *arrays_by_number; /* the same, as a tsearch() tree */
 static struct queue_user *users;
 static unsigned int total_tasks;
 static size_t total_bytes;
@@ -109,17 +111,24 @@ struct task_array *waiting_first_array(void)
 	return arrays;
 }
 
+/* Two arrays are equal if they share a job number. */
+static int compare_arrays(const void *first, const void *second)
+{
+	const struct task_array *a = first, *b = second;
+
+	return (a->number > b->number + b->count) - (b->number > a->number + a->count);
+}
+
 struct waiting_job *waiting_array_before(uint64_t job)
 {
-	for (const struct task_array *a = arrays; a; a = a->next) {
-		const Mosix__WaitingJob *m = a->job->record;
-		const uint64_t position = job - m->job - 1;
+	struct task_array *const *found = (struct task_array *const *)tfind(
+		&(struct task_array){.number = job}, &arrays_by_number, compare_arrays);
+	const Mosix__WaitingJob *m = found ? (*found)->job->record : NULL;
 
-		if (position >= m->next_task && position < a->count &&
-		    !array_has_id(m->skipped_tasks, m->n_skipped_tasks, (uint32_t)position))
-			return a->job;
-	}
-	return NULL;
+	if (!m || job <= m->job + m->next_task ||
+	    array_has_id(m->skipped_tasks, m->n_skipped_tasks, (uint32_t)(job - m->job - 1)))
+		return NULL;
+	return (*found)->job;
 }
 
 static struct task_ranges ranges_of(const Mosix__WaitingJob *m)
@@ -139,6 +148,7 @@ static void add_array(struct waiting_job *w)
 	struct task_array *a = w->array = (struct task_array *)(w + 1);
 
 	a->job = w;
+	a->number = w->record->job;
 	a->count = task_ranges_count(ranges_of(w->record));
 	mosix__task_array__init(&a->wire);
 	a->wire.has_limit = a->wire.has_ended = a->wire.has_failed = true;
@@ -146,6 +156,8 @@ static void add_array(struct waiting_job *w)
 	a->wire.n_ranges = w->record->n_task_ranges;
 	a->wire.limit = w->record->task_limit;
 	DL_APPEND(arrays, a);
+	if (!tsearch(a, &arrays_by_number, compare_arrays))
+		abort(); /* as the table does without memory */
 }
 
 /* Takes @record. */
@@ -176,6 +188,7 @@ static void drop(struct waiting_job *w)
 	recount(u);
 	if (w->array) {
 		DL_DELETE(arrays, w->array);
+		(void)tdelete(w->array, &arrays_by_number, compare_arrays);
 		free(w->array->open);
 	}
 	msg_free(w->record);
@@ -373,7 +386,7 @@ int waiting_charge_tasks(uint32_t uid, uint32_t count, struct err *e)
 	const int64_t now = clock_ms();
 	const int64_t until = u ? MAX(u->tasks_until_ms, now) + count / TASKS_PER_MS : INT64_MAX;
 
-	if (until - now > TASKS_BURST_MS)
+	if (!u || until - now > TASKS_BURST_MS)
 		return err_set(e, -EAGAIN,
 			       "you have just submitted a million tasks; try again in a minute");
 	u->tasks_until_ms = until;

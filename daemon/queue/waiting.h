@@ -22,6 +22,7 @@
 struct task_array {
 	struct waiting_job *job;
 	Mosix__TaskArray wire; /* borrows from the job's record */
+	uint64_t number;       /* of that job */
 	uint32_t count;        /* of its tasks */
 	struct task_array *prev, *next;
 
