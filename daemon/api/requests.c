@@ -276,7 +276,8 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 static void handle_named_job(struct mosixd *d, const struct requester *who, uint64_t id,
 			     const Mosix__Request *m)
 {
-	const uint64_t job = m->has_task_index ? arrays_find_task(d, id, m->task_index) : id;
+	const uint64_t job =
+		m->has_task_index ? arrays_find_task(d, id, m->task_index, who->uid) : id;
 
 	if (job)
 		handle_job_request(d, who, job, m);

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/home/ended/ended_jobs.h"
@@ -15,6 +16,7 @@
 
 #define OPEN_MAX TEST_NUMBER("queue/open-tasks", 4096)
 #define SKIPPED_MAX 1000
+#define ENDS_PER_TURN TEST_NUMBER("queue/unborn-ends", 4096) /* for all killed arrays together */
 
 static struct ev_timer review;
 
@@ -54,11 +56,12 @@ static void end_unborn(struct mosixd *d, struct task_array *a, uint64_t job, uin
 static bool may_open_task(const struct task_array *a)
 {
 	const Mosix__WaitingJob *m = a->job->record;
-	const size_t limit = MIN(m->task_limit ? m->task_limit : UINT32_MAX, OPEN_MAX);
 
-	if (m->held || m->n_after || m->next_task == a->count)
+	if (m->held || m->n_after || m->next_task == a->count ||
+	    (m->task_limit && a->open_count >= m->task_limit))
 		return false;
-	return !a->open_count || (a->open_count < limit && waiting_check_limits(m->uid, NULL) == 0);
+	return !a->open_count ||
+	       (a->open_count < (size_t)OPEN_MAX && waiting_check_limits(m->uid, NULL) == 0);
 }
 
 /* An earlier daemon may have made the job without recording that. False if memory is short. */
@@ -84,13 +87,17 @@ static bool open_task(struct mosixd *d, struct task_array *a, uint32_t position)
 }
 
 /* The array has been killed, or cannot run. Its running tasks go on unless they get a signal. */
-static void end_waiting_tasks(struct mosixd *d, struct task_array *a)
+static void end_waiting_tasks(struct mosixd *d, struct task_array *a, uint32_t share)
 {
 	Mosix__WaitingJob *m = a->job->record;
 
 	while (m->next_task < a->count) {
 		const uint32_t position = m->next_task;
 
+		if (!share--) {
+			timer_soon(d->loop, &review);
+			break;
+		}
 		if (!is_skipped(m, position) &&
 		    turns_known_outcome(d, job_at(a, position), 0) != OUTCOME_UNKNOWN &&
 		    !open_task(d, a, position))
@@ -108,34 +115,52 @@ static void end_waiting_tasks(struct mosixd *d, struct task_array *a)
 	}
 }
 
-static void advance(struct mosixd *d, struct task_array *a)
+/* The tasks decide the status, because a kill may have spared them, or come after a failure. */
+static void end_array(struct mosixd *d, struct task_array *a)
 {
 	Mosix__WaitingJob *m = a->job->record;
-	const uint32_t before = m->next_task;
 	struct err e = {""};
 
-	if (m->has_end_status)
-		end_waiting_tasks(d, a);
-	while (!m->has_end_status && may_open_task(a) &&
-	       (is_skipped(m, m->next_task) || open_task(d, a, m->next_task)))
-		m->next_task++;
-	FAIL_POINT("queue/tasks-opened");
-	if (m->next_task != before)
-		waiting_save(a->job);
-	update_counts(a);
-	if (m->next_task < a->count || a->open_count)
-		return;
+	if (m->has_end_status && m->end_status != m->failed_status) {
+		m->has_end_status = false;
+		free(steal_ptr(m->end_reason));
+	}
 	if (m->failed_tasks)
 		err_set(&e, 0, "%u of its %u tasks did not succeed", m->failed_tasks, a->count);
 	a->is_over = true;
 	turns_end(d, a->job, m->failed_status, e.text);
 }
 
+/* Ends at most @share tasks that are no jobs yet. */
+static void advance(struct mosixd *d, struct task_array *a, uint32_t share)
+{
+	Mosix__WaitingJob *m = a->job->record;
+	const uint32_t before = m->next_task;
+
+	if (m->has_end_status)
+		end_waiting_tasks(d, a, share);
+	while (!m->has_end_status && may_open_task(a) &&
+	       (is_skipped(m, m->next_task) || open_task(d, a, m->next_task)))
+		m->next_task++;
+	if (m->next_task != before) {
+		FAIL_POINT("queue/tasks-opened");
+		waiting_save(a->job);
+	}
+	update_counts(a);
+	if (m->next_task == a->count && !a->open_count)
+		end_array(d, a);
+}
+
 static void on_review(struct ev_loop *loop, struct ev_timer *t, int revents)
 {
+	uint32_t killed = 0, share;
+
+	for (const struct task_array *a = waiting_first_array(); a; a = a->next)
+		killed += a->job->record->has_end_status && a->job->record->next_task < a->count;
+	share = (uint32_t)ENDS_PER_TURN / MAX(killed, 1) + 1;
 	for (struct task_array *a = waiting_first_array(); a; a = a->next)
 		if (a->job->life.state == LIFE_BLOCKED)
-			advance(t->data, a);
+			advance(t->data, a, share);
 }
 
 void arrays_review(struct mosixd *d)
@@ -163,7 +188,7 @@ void arrays_on_job_ended(const struct job *j)
 	arrays_review(j->d);
 }
 
-uint64_t arrays_find_task(struct mosixd *d, uint64_t array, uint32_t index)
+uint64_t arrays_find_task(struct mosixd *d, uint64_t array, uint32_t index, uint32_t uid)
 {
 	const struct waiting_job *w = waiting_find(array);
 	const Mosix__QueueOptions *ended = ended_jobs_options(d, array);
@@ -172,6 +197,8 @@ uint64_t arrays_find_task(struct mosixd *d, uint64_t array, uint32_t index)
 
 	if (w && w->array)
 		a = &w->array->wire;
+	if (a && uid && uid != (w ? w->record->uid : ended_jobs_record(d, array)->uid))
+		return 0;
 	position =
 		a ? task_ranges_position((struct task_ranges){a->ranges, a->n_ranges}, index) : -1;
 	return position < 0 ? 0 : array + 1 + (uint64_t)position;

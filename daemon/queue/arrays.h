@@ -18,8 +18,8 @@ void arrays_recover(struct mosixd *d);
 /* Soon lets all arrays go on. Call it when one may have been accepted, released or killed. */
 void arrays_review(struct mosixd *d);
 void arrays_on_job_ended(const struct job *j);
-/* Returns the number of a task, also if its array has ended; or 0. */
-uint64_t arrays_find_task(struct mosixd *d, uint64_t array, uint32_t index);
+/* Returns the number of a task, also if its array has ended; or 0 if @uid may not know it. */
+uint64_t arrays_find_task(struct mosixd *d, uint64_t array, uint32_t index, uint32_t uid);
 /* Ends a task for which waiting_array_before() gives @w. Returns 0, or an errno with @e set. */
 int arrays_skip_task(struct mosixd *d, struct waiting_job *w, uint64_t job, uint32_t status,
 		     struct err *e);

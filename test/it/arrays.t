@@ -45,6 +45,28 @@ both_kinds() {
 }
 step "--after-any does not weaken --after for the same job" both_kinds
 
+status_after_kill() {
+	local spared failed
+	spared=$(here mosix-run --array 1 -o /dev/null sh -c "echo >>began; $await_go")
+	failed=$(here mosix-run --array 1-3%1 -o /dev/null sh -c '[ $MOSIX_INDEX != 1 ] || exit 7; echo >>began; '"$await_go")
+	wait_for 20 has_lines began 2
+	here mosixctl kill --waiting
+	here touch go
+	ends_with 0 "$spared"
+	ends_with 7 "$failed"
+}
+step "after a kill too, the tasks decide the array's status" status_after_kill
+
+private() {
+	local array
+	array=$(here mosix-run --array 7 -o /dev/null sh -c "$await_go")
+	assert_match "$(user=bob fails here mosixctl explain "${array}_7" 2>&1)" "no job ${array}_7"
+	here touch go
+	ends_with 0 "$array"
+	assert_match "$(user=bob fails here mosixctl explain "${array}_7" 2>&1)" "no job ${array}_7"
+}
+step "other users cannot find out an array's indexes" private
+
 output_names() {
 	local array
 	here mkdir d1 d2
@@ -75,6 +97,21 @@ limit_and_kill() {
 	assert_eq "$(here mosixctl ps --ended --name sh | grep -c ">>ran")" 1
 }
 step "a large array is one line, obeys its limit, and ends with one kill" limit_and_kill
+
+slow_kill() {
+	local array
+	needs_fail_points
+	on_exit 'test_number queue/unborn-ends 4096 n1'
+	test_number queue/unborn-ends 0 n1
+	array=$(here mosix-run --array 1-200000%1 -o /dev/null sleep 1000)
+	here mosixctl kill "$array"
+	assert_match "$(here mosixctl ps -o state "$array")" ' [1-9][0-9]* waiting, [0-9]+ failed'
+	crash n1
+	test_number queue/unborn-ends 4096 n1
+	ends_with 143 "$array"
+	ends_with 143 "${array}_2" "${array}_200000"
+}
+step "mosixd answers while it ends a large array, and goes on after kill -9" slow_kill
 
 frozen() {
 	local array
