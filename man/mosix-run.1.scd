@@ -63,14 +63,15 @@ Options end at _PROGRAM_.
 
 *--resident*
 	Let the job belong to the node where it starts. It has its home's files, but that node's host
-	name, loopback and ports, and those of its devices that everybody may read and write. Like a
-	job with *-h*, it can use all system calls. It is never moved, saved or parked, and *drain*
-	and *expel* wait for its end. Nothing pulls it home either, so its locks on directories and its
-	shared mappings hold only on its node, as with *--lock*. If home's _/etc/hosts_, a file of at
-	most 256 KiB, leads home's name to a loopback address, the job finds home's real address there.
+	name, loopback and ports, and those of its devices that everybody may read and write, except
+	GPUs. Like a job with *-h*, it can use all system calls. It is never moved, saved or parked,
+	and *drain* and *expel* wait for its end. Nothing pulls it home either, so its locks on directories
+	and its shared mappings hold only on its node, as with *--lock*.
+	If home's _/etc/hosts_ leads home's name to a loopback address, the job finds home's real address
+	there.
 	Excludes *--spread*, *--net* and the checkpoint options.
 
-	Apptainer needs this option for _/dev/fuse_. Rootless Podman does not work in any job, because
+	Apptainer runs in any job, with or without this option. Rootless Podman runs in none, because
 	*newuidmap*(1) gains no rights there.
 
 *--scratch*
@@ -120,7 +121,7 @@ Options end at _PROGRAM_.
 	With *--queue*: wait for _N_ free cards of NVIDIA or AMD on one node. The job gets exactly these
 	devices, and that node's driver libraries. _MODEL_ is any part of the name that *mosixctl nodes -l*
 	shows, in whole words, like *a100* or *rtx3090*. Implies *--resident*. No real card has been
-	tried yet.
+	tried yet. See _doc/manual/gpus.md_.
 
 *--nodes* _N_
 	With *--queue*: wait until _N_ nodes each have the job's CPUs, memory and GPUs (see SEVERAL

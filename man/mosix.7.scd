@@ -412,8 +412,8 @@ with the job, and are never free during the move.
 |  An inherited descriptor
 :  It cannot travel (*mosix-run*(1)).
 |  A device
-:  It is none of those in the job's _/dev_, or it is the job's own terminal as _/dev/tty_, for which
-   a move waits briefly.
+:  It is none of those in the job's _/dev_, or it is _/dev/fuse_, or the job's own terminal as
+   _/dev/tty_, for which a move waits briefly.
 |  A session leader with a terminal
 :  It has no open descriptor at all.
 |  A terminal that the job has made
@@ -577,6 +577,6 @@ _/usr/share/doc/mosix/doc/manual_
 
 # SEE ALSO
 
-*mosix-run*(1), *mosixctl*(1), *mosix-rsh*(1), *mosix-sim*(1), *mosixd*(8), *mosix.map*(5),
-*mosixd.conf*(5), *mount.mfs*(8), *mosix-checkpoints*(7), *mosix-consistency*(7), *mosix-spread*(7),
-*mosix-web*(7)
+*mosix-run*(1), *mosixctl*(1), *mosix-rsh*(1), *mosix-slurm*(1), *mosix-sim*(1), *mosixd*(8),
+*mosix.map*(5), *mosixd.conf*(5), *mount.mfs*(8), *mosix-checkpoints*(7), *mosix-consistency*(7),
+*mosix-spread*(7), *mosix-web*(7)

@@ -45,6 +45,9 @@ filter the list of *ps*.
 	column appears on a terminal or with *-l*; otherwise NOTES names each version that differs
 	from this node's.
 
+	If a node has GPUs, the column GPUS appears in the same way, and says how many are free. The
+	models follow the table.
+
 	NOTES lists the node's restrictions: "no guests", "full" (it has its maximum number of
 	guests), "draining", "no moves", "owner busy", "memory low" and "no balancing". It also
 	explains why the node is not linked, or why jobs cannot move there.
@@ -60,7 +63,7 @@ filter the list of *ps*.
 	Sum the number, CPU time and memory time of your ended jobs in the whole cluster; root sees
 	all users. Memory time is a job's size times its duration: 2 GiB for three hours are
 	6 GiB h. Each home answers for its own jobs. If one does not, *usage* names it and exits
-	with status 1.
+	with status 1. If jobs have held GPUs, the column GPU sums that time for each card.
 
 	A job counts in the hour in which it ends, in the time zone of its home. Each node gets
 	what the job has used there, and the last one counts the job. A family is one job, and so
@@ -72,8 +75,8 @@ filter the list of *ps*.
 	node, and for sums that have lost theirs.
 
 *usage* [*-j*] *--now*
-	Show every user how many jobs, CPUs and memory each user holds on each node. A job of the
-	queue holds the CPUs that it has asked for, and any other job those that it keeps busy. A job
+	Show every user how many jobs, CPUs, GPUs and memory each user holds on each node. A job of
+	the queue holds the CPUs that it has asked for, and any other job those that it keeps busy. A job
 	holds the memory that it has declared or that it uses, whichever is more.
 
 *nproc* [*-j*]
@@ -540,6 +543,8 @@ either null or a node object as printed by *nodes*.
 |  *cpu_kind*, *cpu_moves_to*
 :  the number of its kind of CPU in this output (null if unknown); the other kinds to which its
    jobs can move
+|  *gpus*, *gpus_free*
+:  an array of its cards, each with _model_; how many of them are free, or null if that is unknown
 |  *history*
 :  with *--history*: the arrays _runnable_ and _memory_used_mib_, with a sample or null for each
    _step_ms_, the oldest first
@@ -550,11 +555,11 @@ either null or a node object as printed by *nodes*.
 have _job_, _name_, _uid_, _user_, _at_ms_ (since 1970), _from_ and _to_ (0 for a job on disk),
 _reason_ and _text_. _downtime_usec_, _total_usec_ and _bytes_ are as for *migrate*, or null.
 
-*usage* prints an array _usage_ and an object _total_, with _jobs_, _cpu_usec_ and
+*usage* prints an array _usage_ and an object _total_, with _jobs_, _cpu_usec_, _gpu_usec_ and
 _memory_byte_seconds_. The rows also have the keys of *--by*: _period_ (null for *earlier*), _uid_
 and _user_, and _node_. _exact_ is false if the sums cover more hours than were asked for, and
 _missing_ is as for *ps --cluster*. With *--now* it prints _missing_ and an array _holdings_, with
-_node_, _uid_, _user_, _jobs_, _cpus_ and _memory_bytes_.
+_node_, _uid_, _user_, _jobs_, _cpus_, _gpus_ and _memory_bytes_.
 
 *nproc* prints _nproc_, and the numbers of _cpus_ and _nodes_ that it has counted.
 
@@ -713,7 +718,7 @@ _nodes_ (the number of linked nodes) and _problems_ (as for *check*).
 
 *check* prints _ok_, _nodes_ (their number) and the arrays _problems_ and _hints_. Their objects
 have _check_ (nodes, ports, keys, clocks, users, names, cpus, criu, boot, settings, firewall,
-upgrade or security), _text_ and _remedy_.
+upgrade, security or gpus), _text_ and _remedy_.
 
 *mfs* prints _mounts_ (paths), _operations_, _hits_ and the arrays _servers_ and _clients_. Their
 objects have _node_, _connected_, _delegating_, _open_files_, _requests_, _read_bytes_ and

@@ -23,7 +23,6 @@ enum {
 	OPT_AFTER,
 	OPT_AFTER_ANY,
 	OPT_GPUS,
-	OPT_NODES,
 	OPT_TIME_LIMIT,
 	OPT_ON_END
 };
@@ -39,7 +38,6 @@ static const struct argp_option options[] = {
 	{"queue", 'q', NULL, 0, "wait until a node has the job's CPUs and memory free", 0},
 	{"cpus", OPT_CPUS, "N", 0, "CPUs that the job will need (default: 1)", 0},
 	{"gpus", OPT_GPUS, "[MODEL:]N", 0, "GPUs that the job will need, like 1 or a100:2", 0},
-	{"nodes", OPT_NODES, "N", 0, "nodes that the job will need, each with all of that", 0},
 	{"priority", OPT_PRIORITY, "N", 0, "from -100 to 100; your highest goes first (default: 0)",
 	 0},
 	{"after", OPT_AFTER, "JOBS", 0, "wait until these jobs have succeeded, like 1.17,1.18", 0},
@@ -212,13 +210,6 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 				   "--gpus needs a number from 1 to %u, perhaps after a model: 1 "
 				   "or a100:2",
 				   CARDS_MAX);
-		return 0;
-	case OPT_NODES:
-		if (number_parse(arg, 1, NEED_NODES_MAX) < 0)
-			argp_error(state, "--nodes needs a number from 1 to %u; --on takes names",
-				   NEED_NODES_MAX);
-		m->nodes = (uint32_t)number_parse(arg, 1, NEED_NODES_MAX);
-		m->has_nodes = m->nodes > 1;
 		return 0;
 	case OPT_TIME_LIMIT:
 		o->time_limit = parse_time_limit(state, arg);

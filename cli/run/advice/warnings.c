@@ -91,8 +91,9 @@ static void warn_of_script(const char *path, bool is_executed)
 	if (mark)
 		voice_say(&voice,
 			  "MOSIX ignores the %s lines of %s; use options such as --cpus, --memory, "
-			  "--time-limit and --output",
-			  mark, path);
+			  "--time-limit and --output%s",
+			  mark, path,
+			  strcmp(mark, "#SBATCH") ? "" : ", or sbatch (see mosix-slurm(1))");
 	if (pitfall_in_variables(text, &e))
 		voice_say(&voice, "%s: %s", path, e.text);
 }

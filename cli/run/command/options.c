@@ -22,6 +22,7 @@
 #include "common/net/published_port.h"
 #include "common/number.h"
 #include "job/container/job_spec.h"
+#include "policy/queue/wish.h"
 
 enum {
 	OPT_EVERY = 256,
@@ -54,6 +55,7 @@ enum {
 	OPT_RESIDENT,
 	OPT_SCRATCH,
 	OPT_ARRAY,
+	OPT_NODES,
 	OPT_RETRY
 };
 
@@ -118,6 +120,9 @@ static const struct argp_option options[] = {
 	 0},
 	{"retry", OPT_RETRY, "N", 0,
 	 "with --detach: start the job again up to N times if it fails or is lost",
+	 QUEUE_OPTIONS_GROUP},
+	{"nodes", OPT_NODES, "N", 0,
+	 "nodes that the job will need, each with its --cpus, --memory and --gpus",
 	 QUEUE_OPTIONS_GROUP},
 	{"array", OPT_ARRAY, "INDEXES", 0,
 	 "run a task for each index, like 1-1000, or 1-1000%20 for 20 at once; implies --queue and "
@@ -292,6 +297,17 @@ static void parse_programs(struct argp_state *state, struct run_opts *o, const c
 	}
 }
 
+static void parse_node_count(struct argp_state *state, const char *text)
+{
+	const int64_t n = number_parse(text, 1, NEED_NODES_MAX);
+
+	if (n < 0)
+		argp_error(state, "--nodes needs a number from 1 to %u; --on takes names",
+			   NEED_NODES_MAX);
+	queue.message.nodes = (uint32_t)n;
+	queue.message.has_nodes = n > 1;
+}
+
 static void parse_array(struct argp_state *state, struct run_opts *o, const char *text)
 {
 	static struct task_list tasks;
@@ -463,6 +479,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		queue.message.has_retries = true;
 		queue.message.retries =
 			parse_count(state, "--retry", arg, 0, QUEUE_OPTIONS_RETRY_MAX);
+		return 0;
+	case OPT_NODES:
+		parse_node_count(state, arg);
 		return 0;
 	case OPT_ARRAY:
 		parse_array(state, o, arg);

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 
 #include "cli/base/task_list.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "policy/random.h"
 #include "test/unit/harness.h"
-#include "common/array.h"
 
 static struct task_list list;
 
@@ -25,11 +25,15 @@ static char *rewrite(const char *text)
 static void test_texts(void **state)
 {
 	static const char *const good[][2] = {
-		{"7", "7"},         {"1-1000%20", "1-1000%20"}, {"0-95:10", "0-90:10"},
-		{"9, 1-3,2", "1-3,9"}, {"1,5", "1,5"},          {"4000000", "4000000"},
+		{"7", "7"},
+		{"1-1000%20", "1-1000%20"},
+		{"0-95:10", "0-90:10"},
+		{"9, 1-3,2", "1-3,9"},
+		{"1,5", "1,5"},
+		{"4000000", "4000000"},
 	};
-	static const char *const bad[] = {"",    "%2",    "1%",      "1%0",      "3-1",  "1-",
-					  "-1",  "1-5:0", "4000001", "0-200000", "1-2x", "1,,2"};
+	static const char *const bad[] = {"",   "%2",    "1%",      "1%0",      "3-1",  "1-",
+					  "-1", "1-5:0", "4000001", "0-200000", "1-2x", "1,,2"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(good); i++) {
 		_cleanup_free_ char *text = rewrite(good[i][0]);
@@ -71,7 +75,11 @@ static void test_drawn_indexes_come_back(void **state)
 static void test_hostile_ranges(void **state)
 {
 	static const uint32_t ranges[][6] = {
-		{1, 2, 0, 3, 3, 1}, {1, 5, 1, 5, 6, 1}, {2, 1, 1, 3, 3, 1}, {0, 0, 1, 1, UINT32_MAX, 1}};
+		{1, 2, 0, 3, 3, 1},
+		{1, 5, 1, 5, 6, 1},
+		{2, 1, 1, 3, 3, 1},
+		{0, 0, 1, 1, UINT32_MAX, 1},
+	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(ranges); i++)
 		assert_int_equal(task_ranges_count((struct task_ranges){ranges[i], 6}), 0);
