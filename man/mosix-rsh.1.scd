@@ -59,9 +59,9 @@ threads.
 *MOSIX_NODE_FILE*
 	A file that names the job's nodes, the first node first, with one line for each CPU.
 
-*MOSIX_RSH_NODES*, *MOSIX_RSH_KEY*
-	The addresses of the nodes, and the job's key. Keep the key secret: whoever has it can run
-	commands as you while the job runs.
+*MOSIX_RSH_NODES*, *MOSIX_RSH_KEY_FILE*
+	The addresses of the nodes, and a file with the job's key. Only the job can read that file.
+	Whoever has the key can run commands as you while the job runs.
 
 *MOSIX_DEFAULTS*
 	The variables that MOSIX has set for MPI, such as *OMPI_MCA_plm_rsh_agent* and

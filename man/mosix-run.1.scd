@@ -68,7 +68,7 @@ Options end at _PROGRAM_.
 	and *drain* and *expel* wait for its end. Nothing pulls it home either, so its locks on directories
 	and its shared mappings hold only on its node, as with *--lock*.
 	If home's _/etc/hosts_ leads home's name to a loopback address, the job finds home's real address
-	there.
+	there. It sees only the first 256 KiB of that file, and *mosix-run* warns of that.
 	Excludes *--spread*, *--net* and the checkpoint options.
 
 	Apptainer runs in any job, with or without this option. Rootless Podman runs in none, because
@@ -585,7 +585,8 @@ if that status was 0 or a signal killed it.
 	Set from the second try of a job on, to the number of earlier tries.
 
 *MOSIX_NODE_FILE*
-	Set in a job with *--nodes* to a file that names its node for each of its CPUs.
+	Set in a job with *--nodes* to a file that names its node for each of its CPUs. A queued job
+	with one node gets it if *--cpus* is above 1, and finds *localhost* there.
 
 *MOSIX_REPLICA*
 	Set in each replica to its number, from 1 to _N_. A replacement gets the same number.

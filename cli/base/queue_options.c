@@ -245,8 +245,8 @@ static void unset_if_equal(const char *name, const char *value)
 /* MOSIX_DEFAULTS has a word NAME=VALUE for each variable of others that MOSIX has set. */
 static void forget_own_nodes(void)
 {
-	static const char *const names[] = {"MOSIX_RSH_KEY", "MOSIX_RSH_NODES", "MOSIX_NODE_FILE",
-					    "MOSIX_DEFAULTS"};
+	static const char *const names[] = {"MOSIX_RSH_KEY_FILE", "MOSIX_RSH_NODES",
+					    "MOSIX_NODE_FILE", "MOSIX_DEFAULTS"};
 	const char *defaults = getenv("MOSIX_DEFAULTS");
 	_cleanup_free_ char *copy = defaults ? strdup(defaults) : NULL;
 

@@ -3,8 +3,10 @@
 #include "cli/rsh/wire.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <netinet/tcp.h>
 
+#include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/cluster_key.h"
 #include "common/number.h"
@@ -15,7 +17,7 @@ static bool parse_key(const char *text, uint8_t ret[KEY_SIZE])
 {
 	const size_t digits = 2 * (size_t)KEY_SIZE;
 
-	if (!text || strspn(text, "0123456789abcdef") != digits || text[digits])
+	if (strspn(text, "0123456789abcdef") != digits || text[digits])
 		return false;
 	for (size_t i = 0; i < KEY_SIZE; i++)
 		ret[i] = (uint8_t)number_after((char[]){text[2 * i], text[2 * i + 1], 0}, "", 16);
@@ -24,11 +26,14 @@ static bool parse_key(const char *text, uint8_t ret[KEY_SIZE])
 
 int rsh_secret_load(struct rsh_secret *ret, struct err *e)
 {
+	const char *path = getenv("MOSIX_RSH_KEY_FILE");
+	_cleanup_free_ char *text = NULL;
 	uint8_t key[KEY_SIZE], ports[KEY_SIZE];
 
-	if (!parse_key(getenv("MOSIX_RSH_KEY"), key))
+	if (!path || file_read_at(AT_FDCWD, path, 2 * (size_t)KEY_SIZE, &text, NULL) < 0 ||
+	    !parse_key(text, key))
 		return err_set(e, -EINVAL,
-			       "MOSIX_RSH_KEY is not the key of a job with --nodes; leave that "
+			       "MOSIX_RSH_KEY_FILE has no key of a job with --nodes; leave that "
 			       "variable as the job gets it");
 	if (key_derive(key, "rsh", ret->key) < 0 || key_derive(key, "rsh ports", ports) < 0)
 		return err_sys(e, -EIO, "cannot derive the job's keys");

@@ -40,7 +40,7 @@ struct rsh_request {
 	char **environment;
 };
 
-/* Derives @ret from MOSIX_RSH_KEY. Returns 0, or a negative errno with @e set. */
+/* Derives @ret from the job's key. Returns 0, or a negative errno with @e set. */
 int rsh_secret_load(struct rsh_secret *ret, struct err *e);
 /* Begins TLS for the part at @address. Takes ownership of @fd, even on failure. */
 int rsh_chan_new(struct chan **ret, int fd, bool is_server, const struct rsh_secret *s,

@@ -24,6 +24,7 @@
 #define CONF_SCRATCH CONF_SCRATCH_DISK "/mosix-scratch"
 #define CONF_SCRATCH_IN_JOB "/run/scratch"
 #define CONF_NODE_FILE CONF_RUN "/nodes" /* in a job with --nodes */
+#define CONF_RSH_KEY CONF_RUN "/rsh-key" /* likewise */
 #define CONF_CONTROL_SOCK CONF_RUN "/control.sock"
 #define CONF_GUEST_SOCK CONF_RUN "/guest.sock"
 #define CONF_MFS_SOCK CONF_RUN "/mfs.sock"

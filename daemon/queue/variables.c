@@ -126,12 +126,20 @@ int variables_set_gpus(Mosix__JobSpec *s, bool is_nvidia)
 	return r < 0 ? r : prepend(s, "LD_LIBRARY_PATH=", DRIVER_LIB_IN_JOB, "");
 }
 
+/* The key itself is no variable, because scripts print those, and MPI sends them in the clear. */
+static int set_key(Mosix__JobSpec *s, const char *key)
+{
+	free(s->rsh_key);
+	s->rsh_key = strdup(key);
+	return s->rsh_key ? set(s, "MOSIX_RSH_KEY_FILE=", CONF_RSH_KEY) : -ENOMEM;
+}
+
 int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 {
 	if (variables_set(s) < 0 || set(s, "MOSIX_RSH_ADDRESS=", inet_ntoa(n->addr)) < 0 ||
 	    (s->scratch && set(s, "TMPDIR=", CONF_SCRATCH_IN_JOB) < 0))
 		return -ENOMEM;
-	return set(s, "MOSIX_RSH_KEY=", key);
+	return set_key(s, key);
 }
 
 /* ------------------------------------------------------------------ MPI */
@@ -266,5 +274,5 @@ int variables_set_nodes(Mosix__JobSpec *s, const struct node *const *nodes, size
 	if (!f || fclose(f) != 0 || set(s, "MOSIX_RSH_NODES=", list) < 0 ||
 	    set_node_file(s, nodes, count) < 0 || set_mpi_defaults(s) < 0)
 		return -ENOMEM;
-	return set(s, "MOSIX_RSH_KEY=", key);
+	return set_key(s, key);
 }

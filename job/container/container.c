@@ -531,13 +531,23 @@ static int share_shm(struct container *c, const struct container_trees *t, struc
 	return r < 0 ? r : set_access(&c->mounts[c->mount_count - 1], false, e);
 }
 
+static int write_rsh_key(const struct container_trees *t)
+{
+	static const char path[] = CONTAINER_DIR "/ext" CONF_RSH_KEY;
+	const int r = file_replace_at(AT_FDCWD, path, t->rsh_key, strlen(t->rsh_key), 0400);
+
+	return r == 0 && lchown(path, t->uid, (gid_t)-1) < 0 ? -errno : r;
+}
+
 /* Gives a resident job its node's devices, and its own /etc/hosts. */
 static int settle_on_node(struct container *c, const struct container_trees *t, struct err *e)
 {
 	int r = t->has_node_devices ? node_devices_copy(CONTAINER_DIR "/ext/dev") : 0;
 
-	if (r == 0 && t->node_file)
+	if (r == 0 && (t->node_file || t->rsh_key))
 		r = mkdir_p(CONTAINER_DIR "/ext" CONF_RUN, 0755);
+	if (r == 0 && t->rsh_key)
+		r = write_rsh_key(t);
 	if (r == 0 && t->node_file)
 		r = write_file(CONTAINER_DIR "/ext" CONF_NODE_FILE, t->node_file,
 			       strlen(t->node_file));

@@ -121,6 +121,7 @@ struct container_trees {
 	char *const *gpus;
 	size_t gpu_count;
 	const char *node_file; /* the text of CONF_NODE_FILE, or NULL */
+	const char *rsh_key;   /* that of CONF_RSH_KEY, or NULL */
 	const char *scratch;   /* the node's folder for --scratch; or NULL */
 	bool bound_to_home; /* it gets this node's /dev unless it has GPUs, and shares as below */
 	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @uid */

@@ -41,6 +41,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.gpus = a->gpus,
 		.gpu_count = a->n_gpus,
 		.node_file = spec->node_file,
+		.rsh_key = spec->rsh_key,
 		.hosts = needs_hosts(c) ? spec->hosts : NULL,
 		.hosts_path = spec->hosts_path,
 		.scratch = a->scratch,

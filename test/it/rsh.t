@@ -102,11 +102,23 @@ names() {
 		mosix-rsh $part mosix-rsh $own true 2>&1 | grep "$own is the job's first node"
 		mosix-rsh n4 true 2>&1 | grep 'n4 is not a node of this job'
 		same "$(status mosix-rsh n4 true)" 125
-		same "$(MOSIX_RSH_KEY=7 status mosix-rsh $part true)" 125
+		same "$(MOSIX_RSH_KEY_FILE=/etc/hostname status mosix-rsh $part true)" 125
 	SH
 	set_hosts /etc/hosts <<<"$hosts"
 }
 step "names and addresses lead to the job's nodes, whatever /etc/hosts says, and to no others" names
+
+secret() {
+	in_job <<-'SH'
+		key=$(cat "$MOSIX_RSH_KEY_FILE")
+		same ${#key} 64
+		for node in $own $part; do
+			same "$(mosix-rsh $node stat -c %U:%a "$MOSIX_RSH_KEY_FILE")" alice:400
+			same "$(mosix-rsh $node 'env; cat /proc/[0-9]*/environ' | grep -a -c "$key")" 0
+		done
+	SH
+}
+step "a script that prints its variables does not reveal the job's key" secret
 
 own_names() {
 	lab sh n3 hostname third.example.org
@@ -135,7 +147,10 @@ step "a resident job finds its home if /etc/hosts is a link, or very large" odd_
 strangers() {
 	lab sh -u alice n2 python3 - <<-'PY'
 		import os, re, socket, subprocess, time
-		env = dict(os.environ, MOSIX_RSH_KEY=os.urandom(32).hex(), MOSIX_RSH_ADDRESS="10.77.0.2")
+		key = os.urandom(32).hex()
+		with open("rsh-key", "w") as f:
+		    f.write(key)
+		env = dict(os.environ, MOSIX_RSH_KEY_FILE="rsh-key", MOSIX_RSH_ADDRESS="10.77.0.2")
 		def serve(**changes):
 		    server = subprocess.Popen(["/usr/libexec/mosix/mosix-rshd"], env=dict(env, **changes))
 		    while server.poll() is None:
@@ -144,8 +159,8 @@ strangers() {
 		            return server, int(found[1])
 		        time.sleep(0.02)
 		def call():
-		    key = f"MOSIX_RSH_KEY={env['MOSIX_RSH_KEY']}"
-		    words = ["env", key, "MOSIX_RSH_NODES=n1=10.77.0.1,n2=10.77.0.2", "mosix-rsh", "-n", "n2", "hostname"]
+		    variables = "MOSIX_RSH_KEY_FILE=rsh-key MOSIX_RSH_NODES=n1=10.77.0.1,n2=10.77.0.2"
+		    words = ["sh", "-c", f"printf {key} >rsh-key; {variables} mosix-rsh -n n2 hostname"]
 		    return subprocess.Popen(["mosix-run", "--resident", "-n", "n1", *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
 		first, port = serve()
 		first.kill()

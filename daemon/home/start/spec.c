@@ -523,6 +523,7 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->has_cards = false;
 	s->cards = 0;
 	free(steal_ptr(s->node_file));
+	free(steal_ptr(s->rsh_key));
 	s->user_placed = (m->node && *m->node) || s->n_allowed || s->resident;
 	if (s->resident)
 		s->has_lock = s->lock = true;
