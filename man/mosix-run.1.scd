@@ -114,8 +114,8 @@ Options end at _PROGRAM_.
 *--cpus* _N_
 	With *--queue*: wait for _N_ free CPUs on one node (default 1). The option also sets
 	*OMP_NUM_THREADS* to _N_, unless that is set or the job has *--spread*. OpenMP, most BLAS
-	libraries and *nproc*(1) then follow it. The job can use more, unless its node has *binding* in
-	*mosixd.conf*(5).
+	libraries and *nproc*(1) then follow it. With *--nodes* it is 1, because MPI starts a rank on each
+	CPU. The job can use more CPUs, unless its node has *binding* in *mosixd.conf*(5).
 
 *--gpus* [_MODEL_:]_N_
 	With *--queue*: wait for _N_ free cards of NVIDIA or AMD on one node. The job gets exactly these
@@ -124,11 +124,11 @@ Options end at _PROGRAM_.
 	tried yet. See _doc/manual/gpus.md_.
 
 *--nodes* _N_
-	With *--queue*: wait until _N_ nodes each have the job's CPUs, memory and GPUs (see SEVERAL
-	NODES). Implies *--resident*, and excludes *--node* and *--home*.
+	With *--queue*: wait until _N_ nodes each have the job's CPUs, memory and GPUs (see *Several
+	nodes*). Implies *--resident*, and excludes *--node* and *--home*.
 
 *--array* _INDEXES_[*%*_N_]
-	Run the command once for each index, at most _N_ at a time (see ARRAYS). _INDEXES_ is a list
+	Run the command once for each index, at most _N_ at a time (see *Arrays*). _INDEXES_ is a list
 	like *1-100*, *1,5,9* or *0-90:10*. Implies *--queue* and *--detach*.
 
 *--priority* _N_
@@ -395,7 +395,8 @@ mosix-run -q --nodes 3 --cpus 8 mpirun ./a.out
 
 The program starts on one of the nodes, once the job has them all. On each other node the job has a
 _part_, in which *mosix-rsh*(1) runs commands; Open MPI and MPICH do so by themselves. If a part ends
-or its node dies, the whole job is lost.
+or its node dies, the whole job is lost. It outlasts the same outage of a link as an attached job.
+The nodes must reach each other's TCP ports 21000 to 21999.
 
 While the job waits, its nodes start few of the jobs behind it. Give your jobs a *--time-limit*, so
 that short ones can fill such gaps.
