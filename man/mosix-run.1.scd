@@ -63,14 +63,15 @@ Options end at _PROGRAM_.
 
 *--resident*
 	Let the job belong to the node where it starts. It has its home's files, but that node's host
-	name, loopback and ports, and those of its devices that everybody may read and write. Like a
-	job with *-h*, it can use all system calls. It is never moved, saved or parked, and *drain*
-	and *expel* wait for its end. Nothing pulls it home either, so its locks on directories and its
-	shared mappings hold only on its node, as with *--lock*. If home's _/etc/hosts_, a file of at
-	most 256 KiB, leads home's name to a loopback address, the job finds home's real address there.
+	name, loopback and ports, and those of its devices that everybody may read and write, except
+	GPUs. Like a job with *-h*, it can use all system calls. It is never moved, saved or parked,
+	and *drain* and *expel* wait for its end. Nothing pulls it home either, so its locks on directories
+	and its shared mappings hold only on its node, as with *--lock*.
+	If home's _/etc/hosts_ leads home's name to a loopback address, the job finds home's real address
+	there. It sees only the first 256 KiB of that file, and *mosix-run* warns of that.
 	Excludes *--spread*, *--net* and the checkpoint options.
 
-	Apptainer needs this option for _/dev/fuse_. Rootless Podman does not work in any job, because
+	Apptainer runs in any job, with or without this option. Rootless Podman runs in none, because
 	*newuidmap*(1) gains no rights there.
 
 *--scratch*
@@ -113,21 +114,21 @@ Options end at _PROGRAM_.
 *--cpus* _N_
 	With *--queue*: wait for _N_ free CPUs on one node (default 1). The option also sets
 	*OMP_NUM_THREADS* to _N_, unless that is set or the job has *--spread*. OpenMP, most BLAS
-	libraries and *nproc*(1) then follow it. The job can use more, unless its node has *binding* in
-	*mosixd.conf*(5).
+	libraries and *nproc*(1) then follow it. With *--nodes* it is 1, because MPI starts a rank on each
+	CPU. The job can use more CPUs, unless its node has *binding* in *mosixd.conf*(5).
 
 *--gpus* [_MODEL_:]_N_
 	With *--queue*: wait for _N_ free cards of NVIDIA or AMD on one node. The job gets exactly these
 	devices, and that node's driver libraries. _MODEL_ is any part of the name that *mosixctl nodes -l*
 	shows, in whole words, like *a100* or *rtx3090*. Implies *--resident*. No real card has been
-	tried yet.
+	tried yet. See _doc/manual/gpus.md_.
 
 *--nodes* _N_
-	With *--queue*: wait until _N_ nodes each have the job's CPUs, memory and GPUs (see SEVERAL
-	NODES). Implies *--resident*, and excludes *--node* and *--home*.
+	With *--queue*: wait until _N_ nodes each have the job's CPUs, memory and GPUs (see *Several
+	nodes*). Implies *--resident*, and excludes *--node* and *--home*.
 
 *--array* _INDEXES_[*%*_N_]
-	Run the command once for each index, at most _N_ at a time (see ARRAYS). _INDEXES_ is a list
+	Run the command once for each index, at most _N_ at a time (see *Arrays*). _INDEXES_ is a list
 	like *1-100*, *1,5,9* or *0-90:10*. Implies *--queue* and *--detach*.
 
 *--priority* _N_
@@ -394,7 +395,8 @@ mosix-run -q --nodes 3 --cpus 8 mpirun ./a.out
 
 The program starts on one of the nodes, once the job has them all. On each other node the job has a
 _part_, in which *mosix-rsh*(1) runs commands; Open MPI and MPICH do so by themselves. If a part ends
-or its node dies, the whole job is lost.
+or its node dies, the whole job is lost. It outlasts the same outage of a link as an attached job.
+The nodes must reach each other's TCP ports 21000 to 21999.
 
 While the job waits, its nodes start few of the jobs behind it. Give your jobs a *--time-limit*, so
 that short ones can fill such gaps.
@@ -584,7 +586,8 @@ if that status was 0 or a signal killed it.
 	Set from the second try of a job on, to the number of earlier tries.
 
 *MOSIX_NODE_FILE*
-	Set in a job with *--nodes* to a file that names its node for each of its CPUs.
+	Set in a job with *--nodes* to a file that names its node for each of its CPUs. A queued job
+	with one node gets it if *--cpus* is above 1, and finds *localhost* there.
 
 *MOSIX_REPLICA*
 	Set in each replica to its number, from 1 to _N_. A replacement gets the same number.
