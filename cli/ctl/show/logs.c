@@ -113,6 +113,14 @@ static int print_rest(const struct ctl *ctl, const Mosix__JobOutput *o, struct p
 	return n < 0 ? err_sys(e, -errno, "cannot read the job's output %s", o->path) : 0;
 }
 
+/* The path may lead through /mfs. */
+static bool is_null_device(const char *path)
+{
+	const char *dev = strstr(path, "/dev/null");
+
+	return dev && !strcmp(dev, "/dev/null");
+}
+
 /* Returns 1 if more may come, 0 if not, or a negative errno. */
 static int print_output(struct ctl *ctl, const Mosix__Reply *m, struct position *at, struct err *e)
 {
@@ -132,6 +140,12 @@ static int print_output(struct ctl *ctl, const Mosix__Reply *m, struct position 
 		return err_set(e, -ENODATA,
 			       "job %s has no output file; mosix-run -d -o FILE gives it one",
 			       ctl->argv[0]);
+	if (is_null_device(o->path))
+		return err_set(
+			e, -ENODATA,
+			"job %s was started with /dev/null as its output; if sbatch submitted it, "
+			"read the file of its --output, by default slurm-ID.out",
+			ctl->argv[0]);
 	r = print_rest(ctl, o, at, e);
 	if (r == -ENOENT && o->is_starting)
 		return 1;
