@@ -21,8 +21,8 @@ differ from Slurm's; _doc/manual/slurm.md_ is an introduction.
 
 *--help* lists the options that a command has. A command warns of an option that would only tune the
 job or send mail, and refuses any other by name. *--account*, *--comment* and *--wckey* are labels,
-which MOSIX accepts and does not keep. There is one cluster with one partition, _mosix_. The commands that
-list or cancel jobs take any name for either.
+which MOSIX accepts and does not keep. There is one cluster with one partition, _mosix_. *squeue*, *sacct* and
+*scancel* take any name for the cluster, and *squeue* any for the partition.
 
 The job _HOME_._SEQ_ has the ID _SEQ_ × 1000 + _HOME_, so job 2.17 is 17002 on every node. Nodes above 999
 cannot submit. Task 3 of that job's array is 17002_3, and also has an ID of its own.
@@ -30,9 +30,14 @@ cannot submit. Task 3 of that job's array is 17002_3, and also has an ID of its 
 # SBATCH
 
 The job carries a copy of the script, of at most 1 MiB. _$0_ names that copy, on the job's first node.
-Options on the command line override the variables *SBATCH_ACCOUNT*, *\_CONSTRAINT*, *\_ERROR*, *\_EXPORT*,
-*\_GPUS*, *\_GRES*, *\_JOB_NAME*, *\_MEM_PER_CPU*, *\_MEM_PER_NODE*, *\_OUTPUT*, *\_PARTITION* and *\_TIMELIMIT*,
-which override the *#SBATCH* lines.
+It is in memory, so a program that resolves the links in _$0_, as *realpath* does, finds no file. *sbatch*
+warns of *#PBS* and *#BSUB* lines, and does not read them.
+
+Options on the command line override variables, which override the *#SBATCH* lines. *sbatch* reads only
+*SBATCH_ACCOUNT*, *\_ARRAY_INX*, *\_CONSTRAINT*, *\_CPUS_PER_GPU*, *\_ERROR*, *\_EXCLUSIVE*, *\_EXPORT*,
+*\_GPUS*, *\_GPUS_PER_NODE*, *\_GPUS_PER_TASK*, *\_GRES*, *\_INPUT*, *\_JOB_NAME*, *\_MEM_PER_CPU*,
+*\_MEM_PER_GPU*, *\_MEM_PER_NODE*, *\_NO_REQUEUE*, *\_OPEN_MODE*, *\_OUTPUT*, *\_PARTITION*,
+*\_REQUEUE*, *\_SIGNAL*, *\_TIMELIMIT* and *\_WAIT*.
 
 A job with one task can move and be parked. It has its home's host name wherever it runs, also in
 *SLURM_JOB_NODELIST*, but it listens on the node where it is. A job is _resident_ (see *mosix-run*(1))
@@ -44,11 +49,15 @@ node that has joined the cluster after its submission.
 	the same CPUs. Of a range of nodes, the job gets the least. *--cpus-per-task* also sets
 	*OMP_NUM_THREADS*, unless you have set it.
 
+*--nodelist*
+	The job gets no other nodes, so *--nodes* cannot ask for more.
+
 *--exclusive*
 	The job takes all CPUs of its nodes. If their sizes differ, it uses only those of the most common size.
 
 *--mem*, *--mem-per-cpu*, *--mem-per-gpu*
-	These reserve memory, as *mosix-run --memory* does. 0 reserves none.
+	These reserve memory, as *mosix-run --memory* does. 0 reserves none. They exclude each other, even
+	if one is in the script and one on the command line.
 
 *--gres=gpu*[:_MODEL_][:_N_], *--gpus*, *--gpus-per-node*, *--gpus-per-task*
 	Each node gives the job the same number of GPUs, and each task sees all of them.
@@ -77,7 +86,7 @@ the script *exec* it, or trap SIGTERM and *wait*.
 
 Inside a job, *srun* runs a step on the job's nodes, and waits while other steps hold the CPUs. Only
 the first task gets standard input. A step has the memory, GPUs and time of its job. *--label* excludes
-*--output* and *--error*. Outside of a job, *srun* waits in the queue for a job of its own, which ends with
+*--output* and *--error*. These two and *--input* name files, not tasks. Outside of a job, *srun* waits in the queue for a job of its own, which ends with
 it. *--pty* runs one task.
 
 *srun* has no PMI, so start programs with MPI by *mpirun*. It refuses several tasks if one of the
@@ -109,7 +118,8 @@ and WorkDir. Names are cut at 63 bytes.
 
 # EXIT STATUS
 
-0, or 1 after any error, also where Slurm exits with 255. *srun* exits with the highest status of its tasks, and *sbatch --wait* as the script.
+0, or 1 after an error. As in Slurm, *sbatch* and *srun* exit with 255 after an unknown option and after
+some malformed values. *srun* exits with the highest status of its tasks, and *sbatch --wait* as the script.
 
 # SEE ALSO
 

@@ -15,6 +15,7 @@
 #include "common/version.h"
 
 #define FIRST_KEY 256 /* of long options */
+#define EXIT_SYNTAX 255
 
 static void __attribute__((format(printf, 2, 0))) report(const char *kind, const char *fmt,
 							 va_list ap)
@@ -43,6 +44,17 @@ void fail(const char *fmt, ...)
 	report("error: ", fmt, ap);
 	va_end(ap);
 	exit(EXIT_FAILURE);
+}
+
+void fail_syntax(const char *fmt, ...)
+{
+	const char *name = program_invocation_short_name;
+	va_list ap;
+
+	va_start(ap, fmt);
+	report("error: ", fmt, ap);
+	va_end(ap);
+	exit(!strcmp(name, "sbatch") || !strcmp(name, "srun") ? EXIT_SYNTAX : EXIT_FAILURE);
 }
 
 void *keep(void *memory)
@@ -114,10 +126,11 @@ static _Noreturn void refuse_option(int key, char **argv, const char *where)
 				   : text_of("%.*s", (int)strcspn(word, "="), word);
 
 	if (key == ':')
-		fail("%sthe option %s needs a value", where, name);
+		fail_syntax("%sthe option %s needs a value", where, name);
 	if (optopt >= FIRST_KEY)
-		fail("%sthe option %s takes no value", where, name);
-	fail("%sMOSIX does not have the option %s; --help lists those that it has", where, name);
+		fail_syntax("%sthe option %s takes no value", where, name);
+	fail_syntax("%sMOSIX does not have the option %s; --help lists those that it has", where,
+		    name);
 }
 
 int options_read(const struct slurm_option *table, size_t count, int argc, char **argv,
@@ -126,7 +139,7 @@ int options_read(const struct slurm_option *table, size_t count, int argc, char 
 	static const int arguments[] = {no_argument, required_argument, required_argument,
 					optional_argument};
 	struct option *names = keep(calloc(count + 3, sizeof(*names)));
-	char *letters = keep(calloc(2 * count + 4, 1));
+	char *letters = keep(calloc(3 * count + 4, 1));
 	char *end = stpcpy(letters, in_order ? "+:V" : ":V");
 	int key;
 
@@ -135,8 +148,8 @@ int options_read(const struct slurm_option *table, size_t count, int argc, char 
 					   FIRST_KEY + (int)i};
 		if (table[i].letter)
 			*end++ = table[i].letter;
-		if (table[i].letter && names[i].has_arg == required_argument)
-			*end++ = ':';
+		if (table[i].letter && table[i].kind != OPTION_FLAG)
+			end = stpcpy(end, table[i].kind == OPTION_OPTIONAL ? "::" : ":");
 	}
 	names[count] = (struct option){"help", no_argument, NULL, 1};
 	names[count + 1] = (struct option){"version", no_argument, NULL, 'V'};

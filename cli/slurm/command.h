@@ -26,6 +26,8 @@ int srun_main(int argc, char **argv);
 void say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Exits with 1, as Slurm's commands do. */
 _Noreturn void fail(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* For a malformed option, after which Slurm's sbatch and srun exit with 255. */
+_Noreturn void fail_syntax(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* Returns @memory, and keeps it reachable. Fails if it is NULL. */
 void *keep(void *memory) __attribute__((returns_nonnull));
@@ -38,7 +40,7 @@ enum option_kind {
 	OPTION_FLAG,
 	OPTION_VALUE,
 	OPTION_LIST,     /* repeated values are joined by commas */
-	OPTION_OPTIONAL, /* a value may follow a '=' */
+	OPTION_OPTIONAL, /* a value may follow a '=', or the letter at once */
 };
 
 struct slurm_option {

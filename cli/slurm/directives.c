@@ -3,7 +3,6 @@
 #include "cli/slurm/directives.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,6 +36,7 @@ static bool add_words(struct directives *d, const char *p, const char *end, char
 int directives_read(struct directives *ret, const char *text, size_t len, struct err *e)
 {
 	const char *line = text;
+	bool is_head = true; /* no command has come yet */
 	char *out;
 
 	*ret = (struct directives){.argv = calloc(len / 2 + 2, sizeof(char *)),
@@ -55,16 +55,18 @@ int directives_read(struct directives *ret, const char *text, size_t len, struct
 	if (strncmp(line, "#!", 2) != 0)
 		return err_set(e, -EINVAL,
 			       "the script must begin with its interpreter, like #!/bin/sh");
-	for (unsigned int number = 1; *line && strchr("#\r\n", line[strspn(line, " \t")]);
-	     number++) {
+	for (unsigned int number = 1; *line; number++) {
 		const char *end = strchrnul(line, '\n');
 
-		if (end > line && end[-1] == '\r')
+		if (end > line && end[-1] == '\r' && (*end || is_head))
 			return err_set(e, -EINVAL,
 				       "line %u of the script has a DOS line break (CRLF); convert "
 				       "the file with dos2unix",
 				       number);
-		if (!strncmp(line, MARK, strlen(MARK)) &&
+		is_head = is_head && strchr("#\n", line[strspn(line, " \t")]);
+		if (is_head && (!strncmp(line, "#PBS", 4) || !strncmp(line, "#BSUB", 5)))
+			ret->has_foreign_lines = true;
+		if (is_head && !strncmp(line, MARK, strlen(MARK)) &&
 		    !add_words(ret, line + strlen(MARK), end, &out))
 			return err_set(e, -EINVAL, "line %u of the script has an open quote",
 				       number);

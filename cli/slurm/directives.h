@@ -3,6 +3,7 @@
 #ifndef MOSIX_CLI_SLURM_DIRECTIVES_H
 #define MOSIX_CLI_SLURM_DIRECTIVES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/err.h"
@@ -12,6 +13,7 @@ struct directives {
 	char **argv;        /* the words, after an empty one, for getopt() */
 	int argc;
 	char *words;
+	bool has_foreign_lines; /* of PBS or LSF, which Slurm would read too */
 };
 
 /*

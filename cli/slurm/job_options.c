@@ -87,8 +87,6 @@ static void override(struct job_options *o, char **values)
 {
 	char **v = o->values;
 
-	if (values[JOB_MEM] || values[JOB_MEM_PER_CPU] || values[JOB_MEM_PER_GPU])
-		v[JOB_MEM] = v[JOB_MEM_PER_CPU] = v[JOB_MEM_PER_GPU] = NULL;
 	if (values[JOB_REQUEUE])
 		v[JOB_NO_REQUEUE] = NULL;
 	if (values[JOB_TASKS_PER_NODE])
@@ -110,24 +108,70 @@ int job_options_read(struct job_options *o, int argc, char **argv, const char *w
 	return index;
 }
 
-void job_options_read_variables(struct job_options *o)
+static char *flag_variable(const char *name)
+{
+	char *value = getenv(name);
+
+	return value && (!*value || !strcasecmp(value, "yes") || variable_number(name)) ? value
+											: NULL;
+}
+
+void job_options_read_variables(struct job_options *o, const struct job_options *typed)
 {
 	char *values[JOB_OPTION_COUNT] = {
 		[JOB_ACCOUNT] = getenv("SBATCH_ACCOUNT"),
+		[JOB_ARRAY] = getenv("SBATCH_ARRAY_INX"),
 		[JOB_CONSTRAINT] = getenv("SBATCH_CONSTRAINT"),
+		[JOB_CPUS_PER_GPU] = getenv("SBATCH_CPUS_PER_GPU"),
 		[JOB_ERROR] = getenv("SBATCH_ERROR"),
+		[JOB_EXCLUSIVE] = getenv("SBATCH_EXCLUSIVE"),
 		[JOB_EXPORT] = getenv("SBATCH_EXPORT"),
 		[JOB_GPUS] = getenv("SBATCH_GPUS"),
+		[JOB_GPUS_PER_NODE] = getenv("SBATCH_GPUS_PER_NODE"),
+		[JOB_GPUS_PER_TASK] = getenv("SBATCH_GPUS_PER_TASK"),
 		[JOB_GRES] = getenv("SBATCH_GRES"),
+		[JOB_INPUT] = getenv("SBATCH_INPUT"),
 		[JOB_MEM] = getenv("SBATCH_MEM_PER_NODE"),
 		[JOB_MEM_PER_CPU] = getenv("SBATCH_MEM_PER_CPU"),
+		[JOB_MEM_PER_GPU] = getenv("SBATCH_MEM_PER_GPU"),
 		[JOB_NAME] = getenv("SBATCH_JOB_NAME"),
+		[JOB_NO_REQUEUE] = flag_variable("SBATCH_NO_REQUEUE"),
+		[JOB_OPEN_MODE] = getenv("SBATCH_OPEN_MODE"),
 		[JOB_OUTPUT] = getenv("SBATCH_OUTPUT"),
 		[JOB_PARTITION] = getenv("SBATCH_PARTITION"),
+		[JOB_REQUEUE] = flag_variable("SBATCH_REQUEUE"),
+		[JOB_SIGNAL] = getenv("SBATCH_SIGNAL"),
 		[JOB_TIME] = getenv("SBATCH_TIMELIMIT"),
+		[JOB_WAIT] = flag_variable("SBATCH_WAIT"),
 	};
 
+	/* A variable for memory yields to an option of another kind, also in the script. */
+	for (size_t i = JOB_MEM; i <= JOB_MEM_PER_GPU; i++)
+		for (size_t k = JOB_MEM; k <= JOB_MEM_PER_GPU; k++)
+			if (k != i && (o->values[k] || typed->values[k]))
+				values[i] = NULL;
 	override(o, values);
+}
+
+void job_options_check(const struct job_options *o)
+{
+	static const enum job_option files[] = {JOB_INPUT, JOB_OUTPUT, JOB_ERROR};
+	char *const *v = o->values;
+
+	if (!!v[JOB_MEM] + !!v[JOB_MEM_PER_CPU] + !!v[JOB_MEM_PER_GPU] > 1)
+		fail("--mem, --mem-per-cpu and --mem-per-gpu exclude each other; give only one%s",
+		     o->is_srun ? "" : ", counting the #SBATCH lines");
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+		const char *name = v[files[i]];
+
+		if (name && !*name)
+			job_option_refuse(o, files[i], "give the name of a file");
+		if (name && o->is_srun &&
+		    (!strcasecmp(name, "all") || !name[strspn(name, "0123456789")]))
+			job_option_refuse(o, files[i],
+					  "this srun cannot choose tasks; for a file, put ./ "
+					  "before the name");
+	}
 }
 
 void job_options_warn(const struct job_options *o)
@@ -150,7 +194,13 @@ void job_options_warn(const struct job_options *o)
 
 void job_option_refuse(const struct job_options *o, enum job_option option, const char *advice)
 {
-	fail("cannot use --%s=%.100s: %s", table[option].name, o->values[option], advice);
+	const char *text = text_of("cannot use --%s=%.100s: %s", table[option].name,
+				   o->values[option], advice);
+
+	if ((option >= JOB_MEM && option <= JOB_MEM_PER_GPU) || option == JOB_NODES ||
+	    option == JOB_OPEN_MODE || option == JOB_SIGNAL || option == JOB_TIME)
+		fail_syntax("%s", text);
+	fail("%s", text);
 }
 
 uint32_t job_option_number(const struct job_options *o, enum job_option option)

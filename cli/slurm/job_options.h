@@ -71,8 +71,10 @@ struct job_options {
 
 /* Reads options, which override the earlier ones. Returns the index of the first other word. */
 int job_options_read(struct job_options *o, int argc, char **argv, const char *where);
-/* Likewise reads SBATCH_PARTITION and its kin. */
-void job_options_read_variables(struct job_options *o);
+/* Likewise reads SBATCH_PARTITION and its kin. @typed has the options that will follow. */
+void job_options_read_variables(struct job_options *o, const struct job_options *typed);
+/* Refuses two kinds of --mem, and a name that is no file's. */
+void job_options_check(const struct job_options *o);
 /* Names each option that has no effect. */
 void job_options_warn(const struct job_options *o);
 

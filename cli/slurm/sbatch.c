@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -41,27 +42,43 @@ static const char *read_script(const char *path, const char *command, struct job
 		fail("%s", e.text);
 	r = job_options_read(o, d.argc, d.argv, "#SBATCH: ");
 	if (r < d.argc)
-		fail("#SBATCH: '%.100s' is no option; put a value with spaces in quotes",
-		     d.argv[r]);
+		fail_syntax("#SBATCH: '%.100s' is no option; put a value with spaces in quotes",
+			    d.argv[r]);
+	if (d.has_foreign_lines)
+		say("warning: #PBS and #BSUB lines are ignored; write them as #SBATCH lines");
 	return d.script;
 }
 
-/* Such a job fails without a word, because it has no file for one. */
-static void warn_of_directory(const char *option, const char *pattern)
+/* Returns why the job could not write to @name or make it with its directories, or 0. */
+static int find_obstacle(char *name)
 {
-	const struct name_facts facts = job_facts();
-	const char *directory;
+	struct stat st;
+
+	if (*name && name[strlen(name) - 1] == '/')
+		return EISDIR;
+	if (stat(name, &st) == 0 && S_ISDIR(st.st_mode))
+		return EISDIR;
+	while (access(name, W_OK) < 0) {
+		if (errno != ENOENT || !strcmp(name, "."))
+			return errno;
+		name = dirname(name);
+	}
+	return 0;
+}
+
+/* Such a job fails without a word, because it has no file for one. */
+static void warn_of_file(const char *option, const char *pattern)
+{
+	struct name_facts facts = job_facts();
+	int error;
 
 	if (!pattern)
 		return;
-	directory = dirname(text_of("%s", pattern));
-	if (strchr(directory, '%') && (strchr(directory, '%') != strrchr(directory, '%') ||
-				       !strpbrk(strchr(directory, '%') + 1, "xu")))
-		return;
-	directory = job_file_name(directory, &facts);
-	if (access(directory, F_OK) < 0)
-		say("warning: %s: the job will fail unless the directory %s exists at its start",
-		    option, directory);
+	facts.host = "%N"; /* not known yet, but never empty */
+	error = find_obstacle(job_file_name(pattern, &facts));
+	if (error)
+		say("warning: %s: the job will fail if it cannot write %s at its start: %s", option,
+		    pattern, strerror(error));
 }
 
 static int wait_for_end(uint64_t job)
@@ -97,8 +114,9 @@ int sbatch_main(int argc, char **argv)
 	struct run_opts run;
 	uint64_t job;
 
-	job_options_read_variables(&o);
+	job_options_read_variables(&o, &typed);
 	job_options_read(&o, argc, argv, "");
+	job_options_check(&o);
 	if (path)
 		name = basename(text_of("%s", path));
 	run = submission_prepare(&o, name);
@@ -110,8 +128,8 @@ int sbatch_main(int argc, char **argv)
 		files.output = v[JOB_ARRAY] ? "slurm-%A_%a.out" : "slurm-%j.out";
 	wrapper_plan_script(script, &files);
 	job_options_warn(&o);
-	warn_of_directory("--output", files.output);
-	warn_of_directory("--error", files.error);
+	warn_of_file("--output", files.output);
+	warn_of_file("--error", files.error);
 	run.detach = true;
 	run.output = "/dev/null";
 	job = submission_start(&run, path ? argc - first : 1, path ? argv + first : &name);

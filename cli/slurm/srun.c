@@ -123,6 +123,8 @@ static struct step_need find_need(const struct job_options *o, char **hosts, uin
 	if (!usable || n.nodes > usable)
 		fail("the step asks for nodes that the job lacks; it has %s",
 		     getenv("SLURM_JOB_NODELIST"));
+	if (!n.tasks && !per_node)
+		n.tasks = n.nodes * variable_number("SLURM_NTASKS_PER_NODE");
 	n.nodes = n.nodes ? n.nodes : usable;
 	if (!n.tasks)
 		n.tasks = per_node ? per_node * n.nodes : variable_number("SLURM_NTASKS");
@@ -398,6 +400,7 @@ int srun_main(int argc, char **argv)
 
 	if (first == argc)
 		fail("the command is missing; see --help");
+	job_options_check(&o);
 	if (v[JOB_LABEL] && (v[JOB_OUTPUT] || v[JOB_ERROR]))
 		fail("--label excludes --output and --error; redirect srun, or put %%t in the "
 		     "name");
@@ -411,7 +414,11 @@ int srun_main(int argc, char **argv)
 		argv[0] = program_invocation_short_name;
 		submission_start(&run, argc, argv);
 	}
-	if (!getenv(OWN_JOB)) {
+	if (getenv(OWN_JOB)) {
+		/* These have chosen the job's nodes, and a job that can move has its home's name.
+		 */
+		o.values[JOB_NODES] = o.values[JOB_NODELIST] = o.values[JOB_EXCLUDE] = NULL;
+	} else {
 		warn_in_job(&o);
 		job_options_export(&o);
 	}

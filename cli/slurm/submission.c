@@ -221,6 +221,13 @@ static void add_dependency(uint64_t job, bool any_end)
 {
 	static uint64_t after[QUEUE_OPTIONS_AFTER_MAX], after_any[QUEUE_OPTIONS_AFTER_MAX];
 
+	/* A job that is named twice must succeed if either says so. */
+	for (size_t i = 0; !any_end && i < queue.n_after_any; i++)
+		if (after_any[i] == job)
+			after_any[i] = after_any[--queue.n_after_any];
+	for (size_t i = 0; i < queue.n_after; i++)
+		if (after[i] == job)
+			return;
 	if (queue.n_after == QUEUE_OPTIONS_AFTER_MAX)
 		fail("--dependency takes %d jobs at most", QUEUE_OPTIONS_AFTER_MAX);
 	queue.after = after;

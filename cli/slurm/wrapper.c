@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -98,10 +99,21 @@ char *job_file_name(const char *pattern, const struct name_facts *facts)
 	return keep(fclose(f) == 0 ? name : NULL);
 }
 
+/* If this fails, so does the file's opening. */
+static void make_parents(const char *name)
+{
+	for (const char *slash = name; *slash && (slash = strchr(slash + 1, '/'));)
+		(void)mkdir(text_of("%.*s", (int)(slash - name), name), 0777);
+}
+
 static void redirect(int target, const char *name, int flags)
 {
-	const int fd = open(name, flags | O_NOCTTY, 0666);
+	int fd = open(name, flags | O_NOCTTY, 0666);
 
+	if (fd < 0 && errno == ENOENT && (flags & O_CREAT)) {
+		make_parents(name);
+		fd = open(name, flags | O_NOCTTY, 0666);
+	}
 	if (fd < 0 || dup2(fd, target) < 0)
 		fail("cannot open %s: %s", name, strerror(errno));
 	if (fd != target)

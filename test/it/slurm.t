@@ -12,7 +12,11 @@ sbatch() { slurm sbatch --parsable "$@"; }
 job_of() { echo "$(($1 % 1000)).$(($1 / 1000))"; }
 shows() { assert_eq "$(slurm "${@:2}" | xargs)" "$1"; } # TEXT COMMAND...
 has_state() { shows "$2" sacct -nPj "$1" -o State,ExitCode; }
-refuses() { assert_match "$(assert_status 1 slurm "${@:2}" 2>&1)" "$1"; }
+refuses() { # PATTERN COMMAND...
+	local said
+	said=$(assert_status "${status:-1}" slurm "${@:2}" 2>&1)
+	assert_match "$said" "$1"
+}
 await_go='until [ -e go ]; do sleep 0.05; done'
 
 script_moves() {
@@ -106,14 +110,45 @@ two_nodes() {
 }
 step "srun waits for two nodes, and runs a task on each" two_nodes
 
+step_options() {
+	shows 0 srun -x n1 -K1 printenv SLURM_PROCID
+	shows 0 srun -N 2 -n 1 printenv SLURM_PROCID
+	sbatch -W -N 2 --ntasks-per-node 1 -o log --wrap 'srun -N 1 printenv SLURM_NTASKS'
+	shows 1 cat log
+}
+step "srun excludes its home, and takes fewer nodes for fewer tasks" step_options
+
+output_files() {
+	local id
+	here sh -c 'echo old >log'
+	slurm SBATCH_OPEN_MODE=append SBATCH_ARRAY_INX=7 SBATCH_WAIT=1 sbatch -o log --wrap 'printenv SLURM_ARRAY_TASK_ID'
+	shows "old 7" cat log
+	id=$(sbatch -W -o logs/%j/out --wrap 'echo made')
+	shows made cat "logs/$id/out"
+	assert_match "$(fails here mosixctl logs "$(job_of "$id")" 2>&1)" 'sbatch .*--output'
+}
+step "a job obeys sbatch's variables, and makes the directories of its output" output_files
+
+failed_dependency() {
+	local first second
+	first=$(sbatch --wrap 'exit 1')
+	second=$(sbatch -d "afterok:$first,singleton,afterany:$first" --wrap true)
+	wait_for 20 shows CANCELLED sacct -nPj "$second" -o State
+}
+step "afterok holds although afterany names the same job" failed_dependency
+
 refusals() {
-	refuses 'does not have the option --begin' sbatch --begin=noon --wrap true
+	status=255 refuses 'does not have the option --begin' sbatch --begin=noon --wrap true
 	refuses '--dependency=afternotok:1001' sbatch -d afternotok:1001 --wrap true
 	refuses '--constraint=fast' sbatch -C fast --wrap true
 	refuses '--gres=disk:1' sbatch --gres disk:1 --wrap true
 	refuses 'has 3 GPUs of the model a100' sbatch --gres gpu:a100:3 --wrap true
 	printf '#!/bin/sh\n#SBATCH -c 1\r\n' | refuses 'line 2 .*CRLF' sbatch
-	printf '#!/bin/sh\n#SBATCH -H\n' | refuses '#SBATCH: .*option -H' sbatch
+	printf '#!/bin/sh\n#SBATCH -H\n' | status=255 refuses '#SBATCH: .*option -H' sbatch
+	printf '#!/bin/sh\ntrue\necho >made\r\n' | refuses 'line 3 .*CRLF' sbatch
+	printf '#!/bin/sh\n#SBATCH --mem-per-cpu=20\n' | refuses 'exclude each other' sbatch --mem=30
+	refuses 'name of a file' sbatch -o '' --wrap true
+	refuses 'cannot choose tasks' srun -o all true
 	here sh -c 'echo "from mpi4py import MPI" >ring.py'
 	refuses "write 'mpirun -n 2" srun -n 2 python3 ring.py
 	refuses 'Invalid job id' squeue -j 999999001
@@ -121,5 +156,6 @@ refusals() {
 	shows "" squeue -h
 	assert_match "$(printf '\357\273\277#!/bin/sh\n#SBATCH --mail-type=END -p gpu\n' | sbatch -W 2>&1)" \
 		'--mail-type is ignored.*--partition is ignored'
+	assert_match "$(printf '#!/bin/sh\n#PBS -t 1-2\n' | sbatch -o /etc/log 2>&1)" '#PBS .* ignored.*cannot write /etc/log'
 }
 step "an option that MOSIX cannot honour is refused or warned of by name" refusals
