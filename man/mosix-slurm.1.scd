@@ -64,7 +64,7 @@ node that has joined the cluster after its submission.
 
 *--dependency*
 	MOSIX has *afterok*, *afterany* and *singleton*, for jobs that were submitted on the same node. It
-	cancels a job whose dependency has failed.
+	cancels a job whose dependency has failed. A cancelled job that exits with 0 counts as killed by SIGTERM.
 
 *--export*
 	Without *ALL*, the job still gets *HOME*, *LANG*, *LOGNAME*, *PATH*, *SHELL* and *USER*.
@@ -86,8 +86,8 @@ the script *exec* it, or trap SIGTERM and *wait*.
 
 Inside a job, *srun* runs a step on the job's nodes, and waits while other steps hold the CPUs. Only
 the first task gets standard input. A step has the memory, GPUs and time of its job. *--label* excludes
-*--output* and *--error*. These two and *--input* name files, not tasks. Outside of a job, *srun* waits in the queue for a job of its own, which ends with
-it. *--pty* runs one task.
+*--output* and *--error*. These two and *--input* name files, not tasks. Outside of a job, *srun* waits
+in the queue for a job of its own, which ends with it. *--pty* runs one task.
 
 *srun* has no PMI, so start programs with MPI by *mpirun*. It refuses several tasks if one of the
 command's first eight words is a program with MPI, or a script that imports mpi4py; *--mpi=none*

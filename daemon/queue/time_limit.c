@@ -62,6 +62,11 @@ void time_limit_tick(struct mosixd *d)
 
 void time_limit_on_job_ending(struct job *j)
 {
+	const Mosix__QueueOptions *q = j->spec->queue;
+
+	/* A job that scancel has ended is no success for --after, even if it exits with 0. */
+	if (q && q->kill_at && !q->leader && !j->end.status && !j->end.lost)
+		j->end.status = SIGTERM;
 	if (!j->queued.timed_out || j->end.lost)
 		return;
 	if (*j->end.reason)

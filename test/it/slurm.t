@@ -134,8 +134,13 @@ failed_dependency() {
 	first=$(sbatch --wrap 'exit 1')
 	second=$(sbatch -d "afterok:$first,singleton,afterany:$first" --wrap true)
 	wait_for 20 shows CANCELLED sacct -nPj "$second" -o State
+	first=$(sbatch --wrap 'trap "exit 0" TERM; sleep 1000 & touch began; wait')
+	second=$(sbatch -d "afterok:$first" --wrap true)
+	wait_for 20 here test -e began
+	slurm scancel "$first"
+	wait_for 20 shows CANCELLED sacct -nPj "$second" -o State
 }
-step "afterok holds although afterany names the same job" failed_dependency
+step "afterok holds beside afterany, and after a cancelled job that exits with 0" failed_dependency
 
 refusals() {
 	status=255 refuses 'does not have the option --begin' sbatch --begin=noon --wrap true
