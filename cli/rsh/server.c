@@ -12,6 +12,7 @@
 #include "cli/rsh/wire.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/version.h"
 
 #define CALLERS_MAX 128
 
@@ -98,10 +99,11 @@ static int set_up(struct err *e)
 	return listener < 0 ? err_sys(e, listener, "cannot listen on any of the job's ports") : 0;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	struct err e;
 
+	version_exit_if_asked(argc, argv);
 	if (set_up(&e) < 0) {
 		fprintf(stderr, "mosix-rshd: %s\n", e.text);
 		return RSH_EXIT_FAILED;

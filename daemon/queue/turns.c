@@ -477,6 +477,7 @@ static int bind_request(const struct waiting_job *w, Mosix__JobSpec *s, struct e
 	s->queue = msg_copy(&options.base);
 	asked = need_of_spec(s);
 	if (memcmp(&asked, &granted, sizeof(asked)) != 0 ||
+	    ((options.gpus || options.nodes > 1) && !s->resident) ||
 	    (s->home_only && w->grant.node != s->home))
 		return err_set(e, -EINVAL, "the job has changed while it waited");
 	return 0;

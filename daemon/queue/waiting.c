@@ -29,8 +29,8 @@
 #define USER_BYTES_MAX (256u << 20)
 #define DEPENDENCY_BYTES 48 /* in memory, for each job of --after */
 #define NODE_BYTES 8        /* and for each node of --on */
-#define TASKS_PER_MS 10     /* no user can use up the job numbers faster than by single jobs */
-#define TASKS_BURST_MS 100000
+#define MS_PER_TASK 10      /* a user then needs more than a year to use up the job numbers */
+#define TASKS_BURST 5000000
 
 struct queue_user {
 	uint32_t uid;
@@ -384,11 +384,11 @@ int waiting_charge_tasks(uint32_t uid, uint32_t count, struct err *e)
 {
 	struct queue_user *u = get_user(uid);
 	const int64_t now = clock_ms();
-	const int64_t until = u ? MAX(u->tasks_until_ms, now) + count / TASKS_PER_MS : INT64_MAX;
+	const int64_t until = u ? MAX(u->tasks_until_ms, now) + (int64_t)count * MS_PER_TASK : INT64_MAX;
 
-	if (!u || until - now > TASKS_BURST_MS)
+	if (!u || until - now > (int64_t)TASKS_BURST * MS_PER_TASK)
 		return err_set(e, -EAGAIN,
-			       "you have just submitted a million tasks; try again in a minute");
+			       "you have submitted five million tasks in a short time; you get 100 more each second");
 	u->tasks_until_ms = until;
 	return 0;
 }
