@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 
 #include "common/config/settings.h"
@@ -167,6 +168,8 @@ int main(int argc, char **argv)
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
 	if (a.reload)
 		return run_reload_command();
+	/* Jobs must reach the folders that our helpers make, and criu compares their modes. */
+	umask(022);
 	d.config_path = a.config_path;
 	/* Avoid libev's default loop: it reaps every child, and the daemon reaps its own. */
 	d.loop = ev_loop_new(EVFLAG_AUTO);

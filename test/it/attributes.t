@@ -59,6 +59,15 @@ starts_with_home_attributes() {
 }
 try "a job that starts on n2 has the same attributes as at home" starts_with_home_attributes
 
+leaves() {
+	lab sh -u "$job_user" n1 timeout 30 mosix-run --spread --on n2 python3 -c 'import os
+if os.fork():
+    exit(os.wait()[1])
+while " / fuse" not in open("/proc/mounts").read():
+    sum(range(3000000))'
+}
+try "a worker leaves its family for n2, whatever the umask of that mosixd" leaves
+
 personality() {
 	job_dir old
 	job_start old -- "setarch linux32 sleep 1000"
