@@ -342,7 +342,8 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 	    !may_control(who, waits ? w->record->uid : j->spec->uid))
 		return false;
 	if (m->only_output && waits && w->array) {
-		request_fail(d, who, EINVAL, "job %s is an array; name one of its tasks, like %s_%u",
+		request_fail(d, who, EINVAL,
+			     "job %s is an array; name one of its tasks, like %s_%u",
 			     jobid_str(job).s, jobid_str(job).s, w->record->task_ranges[0]);
 		return true;
 	}

@@ -384,11 +384,13 @@ int waiting_charge_tasks(uint32_t uid, uint32_t count, struct err *e)
 {
 	struct queue_user *u = get_user(uid);
 	const int64_t now = clock_ms();
-	const int64_t until = u ? MAX(u->tasks_until_ms, now) + (int64_t)count * MS_PER_TASK : INT64_MAX;
+	const int64_t until =
+		u ? MAX(u->tasks_until_ms, now) + (int64_t)count * MS_PER_TASK : INT64_MAX;
 
 	if (!u || until - now > (int64_t)TASKS_BURST * MS_PER_TASK)
 		return err_set(e, -EAGAIN,
-			       "you have submitted five million tasks in a short time; you get 100 more each second");
+			       "you have submitted five million tasks in a short time; you get 100 "
+			       "more each second");
 	u->tasks_until_ms = until;
 	return 0;
 }
