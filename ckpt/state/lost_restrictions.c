@@ -9,7 +9,9 @@
 #include "ckpt/state/lost_restrictions.h"
 
 #include <asm/prctl.h>
+#include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <sched.h>
 #include <stdio.h>
 #include <string.h>
@@ -79,10 +81,22 @@ static int check_mappings(struct search *s)
 
 /* ------------------------------------------------------------------ Landlock */
 
-static int note_thread(void *last, pid_t pid, pid_t tid)
+/*
+ * Returns the ID of the newest thread, which Linux lists last, or a negative errno. Reading the
+ * whole list for each probe would take seconds in a process with thousands of threads.
+ */
+static pid_t find_newest_thread(pid_t pid)
 {
-	*(pid_t *)last = tid;
-	return 0;
+	_cleanup_dir_ DIR *d = opendir(proc_path(pid, "task").s);
+	const struct dirent *e;
+	pid_t tid = -ESRCH;
+
+	if (!d)
+		return -errno;
+	seekdir(d, tasks_count_threads(pid) + 1); /* "." and ".." come first */
+	while ((e = readdir(d)))
+		tid = (pid_t)number_parse(e->d_name, 1, INT_MAX);
+	return tid;
 }
 
 /* Returns the number of layers that the @probe can add, or a negative errno. */
@@ -115,17 +129,15 @@ static int check_landlock(struct search *s, struct injection *in)
 	const bool is_32bit = s->site.is_32bit;
 	long inner = -ERESTARTNOINTR;
 	struct injection probe;
-	pid_t tid = 0;
+	pid_t tid;
 	int r;
 
 	for (int i = 0; inner == -ERESTARTNOINTR && i < CLONE_TRIES; i++)
 		inner = inject_call(in, is_32bit ? I386_CLONE : SYS_clone, PROBE_FLAGS, 0, 0, 0);
 	if (inner < 0)
 		return (int)inner;
-	/* Linux lists a new thread last. */
-	r = tasks_each_thread_of(s->pid, note_thread, &tid);
-	if (r >= 0)
-		r = thread_wait(tid);
+	tid = find_newest_thread(s->pid);
+	r = tid < 0 ? tid : thread_wait(tid);
 	if (r >= 0)
 		r = inject_begin_at(&probe, s->site, tid, PTRACE_O_EXITKILL);
 	if (r < 0)
@@ -202,6 +214,11 @@ int lost_restrictions_check(const char *cgroup, pid_t init, int freeze_ms, struc
 	const int r = thread_stops_call(cgroup, freeze_ms, check_processes, &s);
 	_cleanup_free_ char *name = NULL;
 
+	if (r == -EAGAIN)
+		return err_set(
+			e, r,
+			"the job is at its limit of processes, so it cannot start the thread "
+			"that looks for Landlock; raise that limit, or run it without -h");
 	if (r < 0)
 		return err_sys(e, r, "cannot look for Landlock and other restrictions in the job");
 	if (!s.found)

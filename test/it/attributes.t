@@ -210,3 +210,14 @@ unrestricted() {
 	lab sh -u "$job_user" n1 sh -c 'cd work/nothing; timeout -s KILL 30 mosix-run --restore saved'
 }
 try "without them it is saved, also while it is stopped, and notices nothing" unrestricted
+
+no_room_for_probe() {
+	job_dir full
+	job_start full -h -- "prlimit --nproc=0 python3 -c 'import os, time
+print(\"all\", flush=True)
+while not os.path.exists(\"go\"): time.sleep(0.02)'"
+	wait_for 20 shown full
+	assert_match "$(fails save full 2>&1)" "at its limit of processes"
+	finish full
+}
+try "at its limit of processes it is not saved, and the message says why" no_room_for_probe
