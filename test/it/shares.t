@@ -171,24 +171,29 @@ client_tables() {
 }
 step "the tables of locks and files in mosix-mfs; her share is free again afterwards" client_tables
 
-large_writes() {
-	local job
+# start_writes KIB: her 40 threads each write that much, with a share of 20 MiB; sets $job
+start_writes() {
 	needs_fail_points
 	program alice writes.py <<-'PY'
-		import os, threading, time
+		import os, sys, threading, time
 		def write(f):
-		    try: os.write(f, bytes(1 << 20))
+		    try: os.write(f, bytes(int(sys.argv[1]) << 10))
 		    except OSError as e: print(e.strerror, flush=True)
 		files = [os.open(f"f{i}", os.O_WRONLY | os.O_CREAT | os.O_SYNC) for i in range(40)]
 		print("open", flush=True)
 		while not os.path.exists("go"): time.sleep(0.02)
 		for f in files: threading.Thread(target=write, args=(f,)).start()
 	PY
-	job=$(alice 'mosix-run -d -n n2 --pipe-output -o out python3 writes.py')
+	job=$(alice "rm -f go out; mosix-run -d -n n2 --pipe-output -o out python3 writes.py $1")
 	wait_for 20 alice 'grep -q open out'
 	lab net n2 rate 40mbit
 	test_number mfs/user-share 20 n2
 	alice ': >go'
+}
+
+large_writes() {
+	local job
+	start_writes 1024
 	wait_for 20 alice 'grep -q "Cannot allocate memory" out'
 	bob 'mosix-run -n n2 dd if=/dev/zero of=big bs=1M count=1 oflag=sync status=none'
 	lab net n2 heal
@@ -196,6 +201,16 @@ large_writes() {
 	alice "mosixctl wait $job"
 }
 step "large writes that wait for the link" large_writes
+
+smaller_writes() {
+	local job
+	start_writes 128
+	alice "mosixctl wait $job"
+	lab net n2 heal
+	lab sh n2 rm /run/mosix-fail/mfs.user-share
+	assert_eq "$(alice 'cat out')" open
+}
+step "their share counts bytes, so as many smaller writes all succeed" smaller_writes
 
 # After the rename, only the server's descriptor leads to bob's directory.
 files_without_handles() {

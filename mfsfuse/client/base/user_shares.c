@@ -9,6 +9,7 @@
 #include "common/scope_lock.h"
 #include "common/user_count.h"
 
+/* That of writes is in MiB. */
 static const unsigned int shares[SHARE_KINDS] = {
 	[SHARE_OF_FILES] = 1u << 19, [SHARE_OF_LOCKS] = 1u << 17, [SHARE_OF_WRITES] = 4096};
 

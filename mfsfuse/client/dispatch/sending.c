@@ -38,7 +38,7 @@ void call_refuse(struct call *c, int err)
 
 void call_free(struct call *c)
 {
-	if (c->is_large_write)
+	for (; c->write_units; c->write_units--)
 		share_remove(SHARE_OF_WRITES, c->h.uid);
 	file_unpinp(&c->pinned);
 	job_log_putp(&c->log);

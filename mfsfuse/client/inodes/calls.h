@@ -34,7 +34,7 @@ struct call {
 	bool is_undo;        /* undoes a lock whose caller stopped waiting */
 	bool waits_for_lock; /* any signal interrupts it */
 	bool changes_locks;  /* takes or releases locks */
-	bool is_large_write; /* it counts against its user's share */
+	uint8_t write_units; /* what it counts against its user's share */
 	bool interrupted;
 	bool stale_retried; /* ESTALE is final */
 	uint64_t start;     /* milliseconds */

@@ -29,8 +29,9 @@
 #include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
 
-/* A smaller write costs us little more than its thread costs the user. */
-#define LARGE_WRITE_BYTES (64u << 10)
+/* A write up to this size costs us little more than its thread costs the user. */
+#define WRITE_UNIT (64u << 10)
+#define UNITS_PER_MIB 16
 
 /* Returns true for I/O through the page cache. The kernel sets a lock owner only for direct I/O. */
 static bool uses_page_cache(const struct fuse_file_info *fi)
@@ -126,13 +127,13 @@ void client_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, 
 	if (!c)
 		return;
 	/* The kernel bounds its own write-back, whose refusal would lose data. */
-	if (size > LARGE_WRITE_BYTES && !fi->writepage) {
-		if (share_is_used_up(SHARE_OF_WRITES, c->h.uid, 1)) {
+	if (size > WRITE_UNIT && !fi->writepage) {
+		if (share_is_used_up(SHARE_OF_WRITES, c->h.uid, UNITS_PER_MIB)) {
 			call_refuse(c, ENOMEM);
 			return;
 		}
-		c->is_large_write = true;
-		share_add(SHARE_OF_WRITES, c->h.uid);
+		for (; (size_t)c->write_units * WRITE_UNIT < size; c->write_units++)
+			share_add(SHARE_OF_WRITES, c->h.uid);
 	}
 	if (uses_page_cache(fi) && !fi->writepage)
 		pages_take_written(c->inode, c->h.uid, (uint64_t)off, (const uint8_t *)buf, size);
