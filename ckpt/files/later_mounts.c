@@ -2,6 +2,7 @@
 /* Compares a job's mounts with its home's, and adds and removes mounts; see later_mounts.h. */
 #include "ckpt/files/later_mounts.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -23,6 +24,7 @@
 #include "common/files/mount_point.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/number.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
@@ -316,6 +318,43 @@ static int add_bind(const struct update *u, const Mosix__MountRule *rule)
 	return move_mount(tree, "", point, "", by_descriptors) < 0 ? -errno : 1;
 }
 
+static bool is_directory_within(const char *link, const char *point)
+{
+	char path[PATH_MAX] = "";
+	struct statx st;
+
+	return readlink(link, path, sizeof(path) - 1) > 0 && path_is_within(path, point) &&
+	       statx(AT_FDCWD, link, AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
+	       S_ISDIR(st.stx_mode);
+}
+
+static bool process_is_within(pid_t pid, const char *point)
+{
+	_cleanup_(proc_fds_done) struct proc_fds fds = {0};
+
+	for ((void)proc_fds_open(&fds, pid); proc_fds_next(&fds);)
+		if (is_directory_within(proc_path(pid, "fd/%d", fds.number).s, point))
+			return true;
+	return is_directory_within(proc_path(pid, "cwd").s, point);
+}
+
+/*
+ * True if the job is in a directory below @point, or has one open. A bind would not reach that
+ * directory, and rename() from there to the same place by its path would fail with EXDEV.
+ */
+static bool job_is_within(const struct update *u, const char *point)
+{
+	_cleanup_dir_ DIR *proc = u->job->in_restore ? NULL : opendir("/proc"); /* the job's */
+
+	for (const struct dirent *d; proc && (d = readdir(proc));) {
+		const pid_t pid = (pid_t)number_parse(d->d_name, 1, INT_MAX);
+
+		if (pid > 0 && process_is_within(pid, point))
+			return true;
+	}
+	return false;
+}
+
 static int read_job(struct update *u)
 {
 	mount_table_done(&u->of_job);
@@ -330,7 +369,9 @@ static int update_away(struct update *u)
 		r = read_job(u);
 	for (size_t i = 0; r == 0 && u->rules && i < u->rules->n_list; i++) {
 		const Mosix__MountRule *rule = u->rules->list[i];
-		const int added = needs_bind(&u->of_job, rule) ? add_bind(u, rule) : 0;
+		const int added = needs_bind(&u->of_job, rule) && !job_is_within(u, rule->point)
+					  ? add_bind(u, rule)
+					  : 0;
 
 		if (added > 0)
 			r = read_job(u);

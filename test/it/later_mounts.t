@@ -147,6 +147,23 @@ later_restrictions() {
 }
 try "noexec and nosymfollow of a later mount hold on every node, and end with it" later_restrictions
 
+entered_first() {
+	shell_start entered -n n2
+	mount_at early
+	lab sh n1 chmod 777 $top/early
+	in_job "cd $top/early"
+	lab sh n1 mount -o remount,bind,noexec $top/early
+	restricted marker noexec
+	wait_for 10 is_mounted_in_job marker
+	assert_eq "$(in_job ": >new; python3 -c 'import os; os.rename(\"new\", \"$top/early/final\")'; echo \$?")" 0
+	job_move entered n1
+	job_move entered n2
+	is_mounted_in_job early
+	shell_end
+	lab sh n1 umount -l $top/early $top/marker
+}
+try "a job that has entered a mount before its flags arrive can still rename files there" entered_first
+
 # The mount of a sealed tree has no opens, so home cannot refuse the program.
 sealed_restrictions() {
 	local top=/usr/local/later
