@@ -12,7 +12,7 @@ lib_journal_gen = static_library('journal-gen', gen_journal,
 
 dep_systemd = dependency('libsystemd', required: get_option('systemd')).as_system()
 daemon_args = ['-DLIBEXECDIR="@0@"'.format(libexecdir),
-  '-DBINDIR="@0@"'.format(get_option('prefix') / get_option('bindir'))]
+  '-DMOSIX_BINDIR="@0@"'.format(get_option('prefix') / get_option('bindir'))]
 if dep_systemd.found()
   daemon_args += '-DHAVE_SYSTEMD'
 endif

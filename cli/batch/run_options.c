@@ -31,7 +31,8 @@ static int run_option_words(const char *word)
 static bool takes_value(const struct argp *p, int key, const char *name)
 {
 	for (const struct argp_option *o = p->options; o->name || o->key || o->doc; o++)
-		if (o->arg && (name ? !strncmp(o->name, name, strlen(name)) : o->key == key))
+		if (o->arg &&
+		    (name ? o->name && !strncmp(o->name, name, strlen(name)) : o->key == key))
 			return true;
 	return p->children && takes_value(p->children[0].argp, key, name);
 }

@@ -119,6 +119,7 @@ static int await_end(struct chan *c, struct pump *p, int signals)
 
 	while (status < 0 || !pump_has_ended_output(p)) {
 		struct signalfd_siginfo info;
+		uint8_t number;
 		struct chan_frame f;
 		const int r = pump_step(p, signals, &f);
 
@@ -131,7 +132,8 @@ static int await_end(struct chan *c, struct pump *p, int signals)
 		/* Only we are left to take it, with output that nobody reads. */
 		if (status >= 0)
 			return (int)info.ssi_signo;
-		(void)chan_send(c, RSH_SIGNAL, &(uint8_t){(uint8_t)info.ssi_signo}, 1, -1);
+		number = (uint8_t)info.ssi_signo;
+		(void)chan_send(c, RSH_SIGNAL, &number, 1, -1);
 	}
 	return status;
 }

@@ -160,7 +160,7 @@ int options_read(const struct slurm_option *table, size_t count, int argc, char 
 		if (key == 1)
 			print_help(table, count);
 		if (key == 'V') {
-			printf("%s (MOSIX) " MOSIX_VERSION "\n", program_invocation_short_name);
+			printf("%s (MOSIX) %s\n", program_invocation_short_name, MOSIX_VERSION);
 			exit(fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 		}
 		while (i < count && key != names[i].val && key != table[i].letter)

@@ -291,6 +291,7 @@ static void parse_users(struct choice *c, const char *list)
 
 	c->uids = keep(calloc(strlen(list) + 1, sizeof(*c->uids)));
 	for (const char *word; (word = typed_list_next(&rest));) {
+		/* cppcheck-suppress getpwnamCalled ; the program has one thread */
 		const struct passwd *user = getpwnam(word);
 		const int64_t uid = user ? user->pw_uid : number_parse(word, 0, UINT32_MAX);
 

@@ -67,7 +67,7 @@ static bool uses_mpi(const char *path)
 	len = MIN((size_t)st.st_size, BYTES_SEARCHED);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	data = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0);
-	if (data == MAP_FAILED)
+	if (!data || data == MAP_FAILED)
 		return false;
 	if (!memcmp(data, "\177ELF", 4))
 		found = memmem(data, len, "\0MPI_Init", 9) || memmem(data, len, "\0libmpi", 7);

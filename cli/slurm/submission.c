@@ -464,9 +464,7 @@ uint64_t submission_start(struct run_opts *run, int argc, char **argv)
 	run->argv = keep(calloc((size_t)argc + 2, sizeof(*argv)));
 	run->argv[0] = text_of(WRAPPER_NAME);
 	memcpy(run->argv + 1, argv, (size_t)argc * sizeof(*argv));
-	d = deputy_new(run);
-	if (!d)
-		fail("out of memory");
+	d = keep(deputy_new(run));
 	end.exit_status = deputy_start(d, &e);
 	result = deputy_result(d);
 	end.signal = result.start_signal;

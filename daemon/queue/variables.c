@@ -144,7 +144,7 @@ int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 
 /* ------------------------------------------------------------------ MPI */
 
-#define LAUNCHER BINDIR "/mosix-rsh"
+#define LAUNCHER MOSIX_BINDIR "/mosix-rsh"
 
 enum scope { FOR_ALL, FOR_ONE_CPU, FOR_ONE_NODE, FOR_PARTS, FOR_CSH };
 
