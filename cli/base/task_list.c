@@ -32,7 +32,7 @@ static uint64_t mark_range(const char *word, uint8_t *marks)
 	    first > last || last > TASK_INDEX_MAX || !step || step > TASK_INDEX_MAX)
 		return 0;
 	for (uint64_t i = first; i <= last; i += step)
-		setbit(marks, i);
+		marks[i / NBBY] |= (uint8_t)(1u << i % NBBY);
 	return (last - first) / step + 1;
 }
 
