@@ -114,6 +114,7 @@ and WorkDir. Names are cut at 63 bytes.
 
 *sinfo --format* has the letters *acCDefFGlmnNPRtT*.
 
+*scontrol show job* prints _Command_, the script's path at its submission, only inside that job.
 *scontrol hold* works for a job that waits, and *scontrol requeue* for one that runs.
 
 # EXIT STATUS

@@ -49,6 +49,13 @@ static const char *read_script(const char *path, const char *command, struct job
 	return d.script;
 }
 
+static const char *absolute_path(const char *path)
+{
+	const char *directory = getenv("SLURM_SUBMIT_DIR");
+
+	return *path == '/' || !directory ? path : text_of("%s/%s", directory, path);
+}
+
 /* Returns why the job could not write to @name or make it with its directories, or 0. */
 static int find_obstacle(char *name)
 {
@@ -120,6 +127,8 @@ int sbatch_main(int argc, char **argv)
 	if (path)
 		name = basename(text_of("%s", path));
 	run = submission_prepare(&o, name);
+	if (path)
+		set_variable(WRAPPER_COMMAND, "%s", absolute_path(path));
 	if (v[JOB_CHDIR] && chdir(v[JOB_CHDIR]) < 0)
 		job_option_refuse(&o, JOB_CHDIR, strerror(errno));
 	files = (struct job_files){v[JOB_INPUT], v[JOB_OUTPUT], v[JOB_ERROR],

@@ -7,6 +7,7 @@
 #include "cli/slurm/command.h"
 #include "cli/slurm/fields.h"
 #include "cli/slurm/values.h"
+#include "cli/slurm/wrapper.h"
 #include "common/array.h"
 #include "policy/queue/task_ranges.h"
 
@@ -62,6 +63,11 @@ static void show_job(const struct slurm_job *j, bool in_one_line)
 			fputs("\n  ", stdout);
 		printf("%s%s=", i && *key != ' ' ? " " : "", key);
 		cell_print(field_text(f, j, f->letter != 'T' && f->letter != 'N'), 0, false);
+	}
+	/* Scripts find their own folder by this. mosixd keeps only the start of a command. */
+	if (getenv(WRAPPER_COMMAND) && id_of_job(j->job) == job_facts().id) {
+		printf("%s Command=", in_one_line ? "" : "\n  ");
+		cell_print(getenv(WRAPPER_COMMAND), 0, false);
 	}
 	puts(in_one_line ? "" : "\n");
 }

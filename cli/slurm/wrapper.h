@@ -15,7 +15,8 @@
 #define WRAPPER_NAME "slurm-job" /* its argv[0]; the script's name or "srun" follows */
 #define WRAPPER_PREFIX "MOSIX_SLURM_"
 #define WRAPPER_TIME_LIMIT WRAPPER_PREFIX "TIME_LIMIT"
-#define WRAPPER_STEPS WRAPPER_PREFIX "STEPS" /* the file of step_room.h */
+#define WRAPPER_COMMAND WRAPPER_PREFIX "COMMAND" /* where sbatch has read the script */
+#define WRAPPER_STEPS WRAPPER_PREFIX "STEPS"     /* the file of step_room.h */
 #define WRAPPER_SCRIPT_MAX (1u << 20)
 
 /* Patterns of file names. Each may be NULL. */
