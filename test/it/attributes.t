@@ -175,11 +175,11 @@ bound_job() { # RESTRICTION
 	job_start "$1" -h -- "python3 job.py $1"
 	wait_for 20 shown "$1"
 	lab sh n1 grep -q lacking "$job_base/work/$1/out" || return 0
-	finish "$1"
+	let_end "$1"
 	skip "this machine lacks it"
 }
 save() { lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id "$1")" "work/$1/saved"; }
-finish() {
+let_end() {
 	lab sh -u "$job_user" n1 touch "work/$1/go"
 	job_wait "$1" 20
 }
@@ -188,7 +188,7 @@ prevents_saving() {
 	bound_job "$1"
 	assert_match "$(fails save "$1" 2>&1)" "python3. has restricted itself with $1"
 	assert_match "$(fails lab sh n1 mosixctl park "$(job_id "$1")" 2>&1)" "has restricted itself with $1"
-	finish "$1"
+	let_end "$1"
 }
 try "a job with -h is neither saved nor parked under Landlock" prevents_saving Landlock
 try "nor with sealed memory" prevents_saving mseal
@@ -206,7 +206,7 @@ unrestricted() {
 	lab sh n1 mosixctl kill -CONT "$(job_id nothing)"
 	wait_for 10 fails lab sh n1 pgrep -r T -f 'job.py nothing'
 	save nothing
-	finish nothing
+	let_end nothing
 	lab sh -u "$job_user" n1 sh -c 'cd work/nothing; timeout -s KILL 30 mosix-run --restore saved'
 }
 try "without them it is saved, also while it is stopped, and notices nothing" unrestricted
@@ -218,6 +218,6 @@ print(\"all\", flush=True)
 while not os.path.exists(\"go\"): time.sleep(0.02)'"
 	wait_for 20 shown full
 	assert_match "$(fails save full 2>&1)" "at its limit of processes"
-	finish full
+	let_end full
 }
 try "at its limit of processes it is not saved, and the message says why" no_room_for_probe

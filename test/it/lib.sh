@@ -66,6 +66,7 @@ step_unfinished() {
 	! [ -s "$test_tmp/step" ] || tail -n 20 "$test_tmp/step" | sed 's/^/#   /'
 }
 
+readonly -f finish # a test that took this name would skip its clean-up and the sanitizers' reports
 trap finish EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
