@@ -78,6 +78,19 @@ personality() {
 }
 try "a job under setarch cannot move, and explain says why" personality
 
+ignored_trap() {
+	job_dir trap
+	job_start trap -n n1 -- "env --ignore-signal=TRAP sh -c 'echo all; exec sleep 1000'"
+	wait_for 20 shown trap
+	assert_match "$(lab sh n1 mosixctl explain "$(job_id trap)")" 'ignores SIGTRAP.*balancing leaves the job'
+	lab sh n1 mosixctl kill -TRAP "$(job_id trap)"
+	job_move trap n2
+	wait_for 10 lab sh n1 grep -q 'ignores SIGTRAP, but that signal will kill it' "$job_base/work/trap/err"
+	lab sh n1 mosixctl kill "$(job_id trap)"
+	wait_for 10 job_ended trap
+}
+try "balancing leaves a job that ignores SIGTRAP, and a move warns that it undoes this" ignored_trap
+
 # The program may not read the time stamp counter, so it uses no clock.
 restrictions() {
 	needs_fail_points

@@ -201,6 +201,8 @@ static void warn_of_harms(struct guest *g, const struct obstacles *o)
 		daemon_tell_user(g->daemon, "a process " MOVABLE_JOB_CONTROL "%s",
 				 is_checkpoint ? "" : "; mosix-run -h keeps a job at home");
 	has_saved_job_control |= o->has_job_control && is_checkpoint;
+	if (o->ignores_trap)
+		daemon_tell_user(g->daemon, "a process " MOVABLE_IGNORED_TRAP);
 	if (o->shares_with_family)
 		move_warn_of_harm(g, "It may share a mapping, lock or pipe with its family, which "
 				     "works only at home.");
