@@ -2,7 +2,6 @@
 /* Compares a job's mounts with its home's, and adds and removes mounts; see later_mounts.h. */
 #include "ckpt/files/later_mounts.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -24,7 +23,6 @@
 #include "common/files/mount_point.h"
 #include "common/log.h"
 #include "common/net/message.h"
-#include "common/number.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
@@ -125,45 +123,56 @@ static uint64_t wanted_flags(const Mosix__MountRules *rules, const struct mounti
 	return rule ? flags_of_rule(rule) : 0;
 }
 
-/* A mount without flags needs a bind only so that it does not get those of the bind above it. */
+/* The same away from home, where @m must not restrict a mount below it that has no bind. */
+static uint64_t wanted_away(const Mosix__MountRules *rules, const struct mount_table *job,
+			    const struct mountinfo *m)
+{
+	uint64_t flags = wanted_flags(rules, m);
+
+	for (size_t i = 0; flags && rules && i < rules->n_list; i++) {
+		const Mosix__MountRule *rule = rules->list[i];
+
+		if (path_is_within(rule->point, m->point) && strcmp(rule->point, m->point) != 0 &&
+		    mount_table_holder(job, rule->point) == m)
+			flags &= flags_of_rule(rule);
+	}
+	return flags;
+}
+
+/* A mount without flags needs a bind only so that the mount above it can keep its own. */
 static bool needs_bind(const struct mount_table *job, const Mosix__MountRule *rule)
 {
 	const struct mountinfo *m = mount_table_holder(job, rule->point);
 
 	return m && !rule->automounter && strcmp(m->point, rule->point) != 0 &&
-	       (flags_of_rule(rule) || m->shared);
-}
-
-static bool has_other_flags(const Mosix__MountRules *rules, const struct mount_table *job)
-{
-	for (size_t i = 0; i < job->count; i++)
-		if (wanted_flags(rules, &job->lines[i]) != flags_of_mount(&job->lines[i]))
-			return true;
-	return false;
+	       (flags_of_rule(rule) || m->shared || flags_of_mount(m) & MOUNT_ATTR_NOEXEC);
 }
 
 unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
 				       const struct mount_table *job)
 {
-	unsigned int found = has_other_flags(rules, job) ? LATER_MOUNTS_MISSING : 0;
+	unsigned int found = 0;
 
 	for (size_t i = 0; rules && i < rules->n_list; i++)
-		found |= needs_bind(job, rules->list[i]) ? LATER_MOUNTS_MISSING : 0;
-	for (size_t i = 0; i < job->count; i++)
-		if (job->lines[i].shared && !find_rule(rules, job->lines[i].point))
-			found |= LATER_MOUNTS_STALE;
+		found |= needs_bind(job, rules->list[i]) ? LATER_MOUNTS_UNBOUND : 0;
+	for (const struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
+		found |= wanted_away(rules, job, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
+		found |= m->shared && !find_rule(rules, m->point) ? LATER_MOUNTS_STALE : 0;
+	}
 	return found;
 }
 
 unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job)
 {
 	_cleanup_(msg_freep) void *rules = mount_rules_of(home);
-	unsigned int found = has_other_flags(rules, job) ? LATER_MOUNTS_MISSING : 0;
+	unsigned int found = 0;
 
 	for (size_t i = 0; i < home->count; i++)
 		found |= is_missing(job, &home->lines[i]) ? LATER_MOUNTS_MISSING : 0;
-	for (size_t i = 0; i < job->count; i++)
-		found |= is_stale(home, &job->lines[i]) ? LATER_MOUNTS_STALE : 0;
+	for (const struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
+		found |= wanted_flags(rules, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
+		found |= is_stale(home, m) ? LATER_MOUNTS_STALE : 0;
+	}
 	return found;
 }
 
@@ -285,7 +294,9 @@ static void remove_mount(const struct update *u, const struct mountinfo *m)
 /* Changes the mount in place, so that the flags also reach what the job has open there. */
 static void adjust_flags(const struct update *u, const struct mountinfo *m)
 {
-	const uint64_t want = wanted_flags(u->rules, m), have = flags_of_mount(m);
+	const uint64_t have = flags_of_mount(m);
+	const uint64_t want = u->job->away_from ? wanted_away(u->rules, &u->of_job, m)
+						: wanted_flags(u->rules, m);
 	struct mount_attr set = {.attr_set = want & ~have}, clear = {.attr_clr = have & ~want};
 	_cleanup_fd_ int fd = want == have ? -1 : open_in(u->job->ns, m->point);
 
@@ -297,7 +308,7 @@ static void adjust_flags(const struct update *u, const struct mountinfo *m)
 		clear.attr_clr &= ~(uint64_t)MOUNT_ATTR_NOEXEC;
 	if (mount_setattr(fd, "", AT_EMPTY_PATH, &set, sizeof(set)) < 0)
 		log_warn("Cannot restrict %s in a job: %s", m->point, strerror(errno));
-	/* Linux may have locked a noexec that comes from a mount of the container. */
+	/* Linux has locked the noexec of a tree that this node provides itself. */
 	(void)mount_setattr(fd, "", AT_EMPTY_PATH, &clear, sizeof(clear));
 }
 
@@ -318,43 +329,6 @@ static int add_bind(const struct update *u, const Mosix__MountRule *rule)
 	return move_mount(tree, "", point, "", by_descriptors) < 0 ? -errno : 1;
 }
 
-static bool is_directory_within(const char *link, const char *point)
-{
-	char path[PATH_MAX] = "";
-	struct statx st;
-
-	return readlink(link, path, sizeof(path) - 1) > 0 && path_is_within(path, point) &&
-	       statx(AT_FDCWD, link, AT_STATX_DONT_SYNC, STATX_TYPE, &st) == 0 &&
-	       S_ISDIR(st.stx_mode);
-}
-
-static bool process_is_within(pid_t pid, const char *point)
-{
-	_cleanup_(proc_fds_done) struct proc_fds fds = {0};
-
-	for ((void)proc_fds_open(&fds, pid); proc_fds_next(&fds);)
-		if (is_directory_within(proc_path(pid, "fd/%d", fds.number).s, point))
-			return true;
-	return is_directory_within(proc_path(pid, "cwd").s, point);
-}
-
-/*
- * True if the job is in a directory below @point, or has one open. A bind would not reach that
- * directory, and rename() from there to the same place by its path would fail with EXDEV.
- */
-static bool job_is_within(const struct update *u, const char *point)
-{
-	_cleanup_dir_ DIR *proc = u->job->in_restore ? NULL : opendir("/proc"); /* the job's */
-
-	for (const struct dirent *d; proc && (d = readdir(proc));) {
-		const pid_t pid = (pid_t)number_parse(d->d_name, 1, INT_MAX);
-
-		if (pid > 0 && process_is_within(pid, point))
-			return true;
-	}
-	return false;
-}
-
 static int read_job(struct update *u)
 {
 	mount_table_done(&u->of_job);
@@ -367,11 +341,10 @@ static int update_away(struct update *u)
 
 	if (r == 0)
 		r = read_job(u);
-	for (size_t i = 0; r == 0 && u->rules && i < u->rules->n_list; i++) {
+	/* A rename() or link() fails with EXDEV if only one of its paths has met the bind. */
+	for (size_t i = 0; r == 0 && !u->job->has_files && u->rules && i < u->rules->n_list; i++) {
 		const Mosix__MountRule *rule = u->rules->list[i];
-		const int added = needs_bind(&u->of_job, rule) && !job_is_within(u, rule->point)
-					  ? add_bind(u, rule)
-					  : 0;
+		const int added = needs_bind(&u->of_job, rule) ? add_bind(u, rule) : 0;
 
 		if (added > 0)
 			r = read_job(u);

@@ -24,6 +24,7 @@
 enum later_mounts_difference {
 	LATER_MOUNTS_MISSING = 1, /* the job lacks a mount of home, or has it with other flags */
 	LATER_MOUNTS_STALE = 2,   /* it has a later mount that home has unmounted */
+	LATER_MOUNTS_UNBOUND = 4, /* away from home, it lacks a bind */
 };
 
 /* Returns the flags of enum later_mounts_difference. */
@@ -36,6 +37,7 @@ struct later_mounts_job {
 	int home_ns, ns; /* descriptors of the mount namespaces of mosixd (or -1), and of the job */
 	struct file_user user;
 	bool in_restore;    /* the mounts must follow no symbolic links yet (symlinks.h) */
+	bool has_files;     /* its program may use files already, so it gets no new bind */
 	uint32_t away_from; /* the number of its home; 0 if it is there */
 };
 

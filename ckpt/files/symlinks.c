@@ -25,11 +25,15 @@ struct job_mounts {
 	size_t count;
 };
 
-int symlinks_forbid(const char *point)
+int mount_restrict(const char *point, bool no_exec, bool no_symlinks)
 {
-	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOSYMFOLLOW};
-	_cleanup_fd_ int fd = open_resolved(AT_FDCWD, point + 1, O_PATH, RESOLVE_NO_SYMLINKS);
+	struct mount_attr attr = {.attr_set = (no_exec ? MOUNT_ATTR_NOEXEC : 0) |
+					      (no_symlinks ? MOUNT_ATTR_NOSYMFOLLOW : 0)};
+	_cleanup_fd_ int fd = -1;
 
+	if (!attr.attr_set)
+		return 0;
+	fd = open_resolved(AT_FDCWD, point[1] ? point + 1 : ".", O_PATH, RESOLVE_NO_SYMLINKS);
 	if (fd < 0)
 		return fd;
 	return mount_setattr(fd, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0 ? -errno : 0;
@@ -45,8 +49,7 @@ static int clear_nosymfollow(void *arg)
 	    mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &attr, sizeof(attr)) < 0)
 		return errno;
 	for (size_t i = 0; r == 0 && i < m->count; i++)
-		if (m->list[i]->no_symlinks)
-			r = symlinks_forbid(m->list[i]->mountpoint);
+		r = mount_restrict(m->list[i]->mountpoint, false, m->list[i]->no_symlinks);
 	return -r;
 }
 

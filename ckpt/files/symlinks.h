@@ -7,6 +7,7 @@
 #ifndef MOSIX_CKPT_FILES_SYMLINKS_H
 #define MOSIX_CKPT_FILES_SYMLINKS_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 struct Worker__Mount;
@@ -16,7 +17,10 @@ struct Worker__Mount;
  * no_symlinks. Returns 0 or a negative errno.
  */
 int symlinks_follow(pid_t init, struct Worker__Mount *const *mounts, size_t count);
-/* Disables them again on the mount at @point below the working directory. Returns the same. */
-int symlinks_forbid(const char *point);
+/*
+ * Sets those flags on the mount at @point below the working directory, and returns the same. Call
+ * it inside the job's namespace, because Linux locks a noexec that a namespace inherits.
+ */
+int mount_restrict(const char *point, bool no_exec, bool no_symlinks);
 
 #endif

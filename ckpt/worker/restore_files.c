@@ -28,6 +28,7 @@
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 
 #define STORE_END_MS 10000
@@ -185,21 +186,31 @@ int destination_prepare_files(struct destination *d)
 	return r < 0 ? r : prepare_ghosts(d);
 }
 
-static bool is_of_container(const struct destination *d, const char *point)
+/* Returns the container's mount at or above @point. */
+static const Worker__Mount *find_holder(const struct destination *d, const char *point)
 {
-	for (size_t i = 0; i < d->cmd->n_mounts; i++)
-		if (!strcmp(d->cmd->mounts[i]->mountpoint, point))
-			return true;
-	return false;
+	const Worker__Mount *found = NULL;
+
+	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
+		const Worker__Mount *m = d->cmd->mounts[i];
+
+		if (path_is_within(point, m->mountpoint) &&
+		    (!found || path_is_within(m->mountpoint, found->mountpoint)))
+			found = m;
+	}
+	return found;
 }
 
-/* True if home restricts a mount that the container lacks. Other moves need no child for it. */
+/* True if a mount that the container lacks needs a bind. Other moves need no child for it. */
 static bool has_later_rule(const struct destination *d, const Mosix__MountRules *rules)
 {
 	for (size_t i = 0; rules && i < rules->n_list; i++) {
 		const Mosix__MountRule *rule = rules->list[i];
+		const Worker__Mount *m = find_holder(d, rule->point);
 
-		if ((rule->no_exec || rule->no_symlinks) && !is_of_container(d, rule->point))
+		if (m && !strcmp(m->mountpoint, rule->point))
+			continue;
+		if (rule->no_exec || rule->no_symlinks || (m && m->no_exec))
 			return true;
 	}
 	return false;
@@ -211,7 +222,8 @@ static int update_later_mounts(struct destination *d, bool in_restore)
 	_cleanup_fd_ int ns =
 		in_restore ? later_mounts_open_restored(d->init) : proc_open(d->init, "ns/mnt");
 	_cleanup_fd_ int home_ns = away_from ? -1 : tasks_copy_fd(getppid(), d->cmd->home_ns);
-	const struct later_mounts_job job = {home_ns, ns, d->user, in_restore, away_from};
+	const struct later_mounts_job job = {home_ns,    ns,          d->user,
+					     in_restore, !in_restore, away_from};
 	int r = MIN(ns, away_from ? 0 : home_ns);
 
 	if (r >= 0)

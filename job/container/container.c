@@ -623,21 +623,15 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	return r < 0 || !t->shares_shm ? r : share_shm(c, t, e);
 }
 
-/* /mfs cannot refuse to map a file for execution, so the mount must. */
-static int apply_rule(struct container *c, const Mosix__MountRule *rule, struct err *e)
+/* /mfs cannot refuse to map a file for execution, so the job's mount must. */
+static void apply_rule(struct container *c, const Mosix__MountRule *rule)
 {
-	struct mount_attr attr = {.attr_set = MOUNT_ATTR_NOEXEC};
-
 	for (struct engine_mount *m = c->mounts; m < c->mounts + c->mount_count; m++) {
 		if (!m->of_home || !rule->point || strcmp(m->mountpoint, rule->point) != 0)
 			continue;
 		m->no_exec = rule->no_exec;
 		m->no_symlinks = rule->no_symlinks;
-		if (m->no_exec && mount_setattr(AT_FDCWD, m->source, 0, &attr, sizeof(attr)) < 0)
-			return err_sys(e, -errno, "cannot set noexec on the job's %s",
-				       m->mountpoint);
 	}
-	return 0;
 }
 
 /* Detaches all mounts and frees the container. Processes that still use the mounts keep them. */
@@ -673,7 +667,7 @@ int container_build(struct container *ret, const struct container_trees *t, stru
 	c.dir = steal_ptr(dir);
 	r = build_mounts(&c, t, e);
 	for (size_t i = 0; r >= 0 && i < t->rule_count; i++)
-		r = apply_rule(&c, t->rules[i], e);
+		apply_rule(&c, t->rules[i]);
 	if (r >= 0 && t->resolver)
 		r = replace_file(&c, "resolver", "resolv.conf", t->resolver_path, t->resolver, e);
 	if (r < 0) {

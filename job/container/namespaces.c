@@ -118,7 +118,9 @@ static int assemble(const struct container *c, uint32_t *ret_step)
 	if (mount_setattr(AT_FDCWD, ".", AT_RECURSIVE, &follow, sizeof(follow)) < 0)
 		return step_failed(ret_step, STEP_ROOT);
 	for (size_t i = 0; i < c->mount_count; i++) {
-		errno = c->mounts[i].no_symlinks ? -symlinks_forbid(c->mounts[i].mountpoint) : 0;
+		const struct engine_mount *m = &c->mounts[i];
+
+		errno = -mount_restrict(m->mountpoint, m->no_exec, m->no_symlinks);
 		if (errno)
 			return step_failed(ret_step, STEP_MOUNT + (uint32_t)i);
 	}

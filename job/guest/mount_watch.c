@@ -33,11 +33,14 @@ struct mount_watch {
 	ev_timer pause, retry;
 };
 
-static struct later_mounts_job job_of(const struct mount_watch *w, int ns)
+static struct later_mounts_job job_of(const struct mount_watch *w, int ns, bool has_files)
 {
-	return (struct later_mounts_job){w->home_ns, ns, job_spec_user(w->copy->spec), false,
-					 job_copy_is_at_home(w->copy) ? 0
-								      : jobid_home(w->copy->job)};
+	return (struct later_mounts_job){
+		.home_ns = w->home_ns,
+		.ns = ns,
+		.user = job_spec_user(w->copy->spec),
+		.has_files = has_files,
+		.away_from = job_copy_is_at_home(w->copy) ? 0 : jobid_home(w->copy->job)};
 }
 
 /* Returns the flags of enum later_mounts_difference, or 0 if process @init has ended. */
@@ -59,12 +62,12 @@ static unsigned int difference(const struct mount_watch *w, pid_t init)
 /* Further changes wait in the epoll instance until the child has ended and the pause is over. */
 static void start_update(struct mount_watch *w)
 {
-	const struct later_mounts_job job = job_of(w, w->ns);
+	const struct later_mounts_job job = job_of(w, w->ns, true);
 
 	ev_timer_stop(event_loop, &w->retry);
 	ev_timer_stop(event_loop, &w->pause);
 	watch_io(&w->changes_io, w->changes, 0);
-	if (difference(w, w->copy->init)) {
+	if (difference(w, w->copy->init) & ~(unsigned int)LATER_MOUNTS_UNBOUND) {
 		w->pidfd = later_mounts_start_update(&job);
 		if (w->pidfd >= 0) {
 			watch_io(&w->child_io, w->pidfd, EV_READ);
@@ -119,7 +122,7 @@ int mount_watch_prepare(void *watch, pid_t init, struct err *e)
 	if (!difference(watch, init))
 		return 0;
 	ns = proc_open(init, "ns/mnt");
-	job = job_of(watch, ns);
+	job = job_of(watch, ns, false);
 	r = ns < 0 ? ns : later_mounts_update(&job);
 	return r < 0 ? err_sys(e, r, "cannot give the job all mounts of its home") : 0;
 }

@@ -121,12 +121,13 @@ for word, step in dict(map=lambda: mmap.mmap(f.fileno(), 0, prot=mmap.PROT_READ)
 
 later_restrictions() {
 	local n
-	shell_start later-rules -n n2
+	shell_start later-rules -n n1
 	restricted strict noexec,nosymfollow
 	restricted strict/free exec
+	restricted unused noexec
 	wait_for 10 job_says "$(tries $top/strict); $(tries $top/strict/free)" $'map\nmap load run follow'
 	in_job "cd $top/strict; exec 3<name"
-	for n in n1 n2 n1 n2; do
+	for n in n2 n1 n2; do
 		job_move later-rules $n
 		assert_eq "$(in_job "$(tries .); $(tries $top/strict); $(tries free)")" $'map\nmap\nmap load run follow'
 	done
@@ -139,30 +140,51 @@ later_restrictions() {
 	in_job 'cd /'
 	lab sh n1 umount -l $top/strict
 	wait_for 10 fails is_mounted_in_job strict
-	restricted unused noexec
-	wait_for 10 is_mounted_in_job unused
+	is_mounted_in_job unused
 	lab sh n1 umount $top/unused # the job's bind does not keep it busy
 	wait_for 10 fails is_mounted_in_job unused
 	shell_end
 }
 try "noexec and nosymfollow of a later mount hold on every node, and end with it" later_restrictions
 
-entered_first() {
-	shell_start entered -n n2
-	mount_at early
-	lab sh n1 chmod 777 $top/early
-	in_job "cd $top/early"
-	lab sh n1 mount -o remount,bind,noexec $top/early
+# The change of the marker's flags shows that the job's node has heard of all earlier mounts.
+no_bind_under_job() {
+	shell_start entered -n n1
 	restricted marker noexec
 	wait_for 10 is_mounted_in_job marker
-	assert_eq "$(in_job ": >new; python3 -c 'import os; os.rename(\"new\", \"$top/early/final\")'; echo \$?")" 0
+	job_move entered n2
+	restricted early noexec
+	in_job "exec 3>$top/early/new"
+	lab sh n1 mount -o remount,bind,exec $top/marker
+	wait_for 10 job_says "$(tries $top/marker)" "map load run follow"
+	assert_eq "$(in_job "ln -L /proc/self/fd/3 $top/early/final; echo \$?; $(tries $top/early)")" $'0\nmap load follow'
 	job_move entered n1
 	job_move entered n2
-	is_mounted_in_job early
+	assert_eq "$(in_job "$(tries $top/early)")" "map follow"
 	shell_end
 	lab sh n1 umount -l $top/early $top/marker
 }
-try "a job that has entered a mount before its flags arrive can still rename files there" entered_first
+try "a mount that comes while the job is away refuses programs and breaks no link(); a move brings its flags" no_bind_under_job
+
+free_below_strict() { # NODE
+	local n
+	restricted outer noexec,nosymfollow
+	shell_start "below-$1" -n "$1"
+	restricted outer/free exec
+	wait_for 10 job_says "$(tries $top/outer/free)" "map load run follow"
+	in_job "cp /bin/sleep $top/outer/free; $top/outer/free/sleep 1000 & sleeper=\$!"
+	wait_for 10 job_says 'cat /proc/$sleeper/comm' sleep
+	for n in n1 n2; do
+		[ "$n$1" = n1n1 ] || job_move "below-$1" $n
+		wait_for 10 job_says "$(tries $top/outer/free)" "map load run follow"
+		assert_match "$(in_job "$(tries $top/outer)")" '^map( follow)?$'
+	done
+	in_job 'kill $sleeper'
+	shell_end
+	lab sh n1 umount -l $top/outer
+}
+try "a later mount does not get the flags of the mount above it" free_below_strict n2
+! campaign || try "nor if it comes while the job is at home" free_below_strict n1
 
 # The mount of a sealed tree has no opens, so home cannot refuse the program.
 sealed_restrictions() {
@@ -173,7 +195,6 @@ sealed_restrictions() {
 	shell_start sealed -n n2
 	lab sh n1 sh -ec "mount -t tmpfs -o noexec,nosymfollow,mode=755 tmpfs $top/sealed; cd $top/sealed
 		cp -L /usr/lib/*/libz.so.1 libz.so; cp /bin/true program; ln -s program link"
-	wait_for 10 job_says "$(tries $top/sealed)" map
 	for n in n1 n2; do
 		job_move sealed $n
 		assert_eq "$(in_job "$(tries $top/sealed)")" map
