@@ -3,6 +3,7 @@
 #include "daemon/cluster/dead_nodes.h"
 
 #include "common/fail_point.h"
+#include "common/mfs/lost_copies.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
@@ -13,6 +14,8 @@
 #define DETACHED_MS (INT64_C(7) * 24 * 3600 * 1000)
 /* Two nodes may notice the same failure this far apart. */
 #define MARGIN_MS TEST_NUMBER("dead-nodes/margin-ms", 10000)
+/* A node that has been back for so long has nothing left of its former copies. */
+#define SETTLED_MS 600000
 
 bool node_is_lost(const struct node *n)
 {
@@ -30,6 +33,8 @@ static void track_node(struct node *n, int64_t now)
 		n->reported_lost = false;
 		return;
 	}
+	if (n->alive_since_ms && now - n->alive_since_ms >= SETTLED_MS)
+		lost_copies_forget(n->number);
 	n->alive_since_ms = 0;
 	if (!n->lost_since_ms)
 		n->lost_since_ms = now;

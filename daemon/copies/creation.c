@@ -339,6 +339,9 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 		return r;
 	if (r > 0)
 		stray_datagrams_watch();
+	/* Home may have refused the late writes of a lost copy, after that had gone. */
+	if (!has_copy_of(d, job))
+		lost_writes_forget(job);
 	c = copy_add(d, job, gen);
 	if (!c)
 		return err_sys(e, -ENOMEM, "Cannot start a guest");

@@ -7,6 +7,7 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_copies.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
@@ -221,6 +222,17 @@ void job_kill(struct job *j, const char *why)
 	JOB_STEP(j, KILL, .text = why);
 }
 
+static void refuse_late_changes(const struct job *j)
+{
+	const uint32_t node = j->search ? job_search_record(j)->node : j->copy.node;
+	const struct node *n = nodes_find(j->d, node);
+	const int r = n && !node_is_linked(n) ? lost_copy_add(node, jobid_seq(j->id)) : 0;
+
+	if (r < 0)
+		log_warn("Job %s may change its files again if %s returns: %s", jobid_str(j->id).s,
+			 node_title(j->d, node), strerror(-r));
+}
+
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
 	_cleanup_(msg_freep) Mosix__Parking *parking =
@@ -239,6 +251,8 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		ev.kind = LIFE_ON_EXITED;
 	else if (m && m->never_ran)
 		job_note_never_ran(j, NEVER_RAN_FOR_NODE);
+	if (!m)
+		refuse_late_changes(j);
 	job_step(j, ev);
 }
 

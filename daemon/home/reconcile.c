@@ -12,6 +12,7 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_copies.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
@@ -89,6 +90,7 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 			node_title(d, from), jobid_str(h->job).s, h->gen);
 	switch (v) {
 	case RECONCILE_KEEP:
+		lost_copy_remove(from, jobid_seq(h->job));
 		if (j)
 			resume_job(j, from, h);
 		return 0;

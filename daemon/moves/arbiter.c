@@ -13,6 +13,7 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_copies.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/nodes.h"
@@ -31,6 +32,8 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/container/private_mounts.h"
+
+#define RETURN_MS 10000
 
 /* ------------------------------------------------------------------ state machines */
 
@@ -424,6 +427,12 @@ static int arbiter_start(struct job *j, struct node *target, const struct reques
 	struct move *mv;
 	int r;
 
+	/* Give that node the time to send the late changes of the job's lost copy. */
+	if (who->by_daemon && clock_ms() < target->alive_since_ms + RETURN_MS &&
+	    lost_copy_exists(target->number, jobid_seq(j->id)))
+		return err_set(e, -EAGAIN, "%s has only just returned",
+			       node_title(j->d, target->number));
+	lost_copy_remove(target->number, jobid_seq(j->id));
 	r = jobs_next_move(j->d, &ref.move);
 	if (r < 0)
 		return err_sys(e, r, "Cannot number the move (see /var/lib/mosix)");

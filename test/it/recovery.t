@@ -137,6 +137,41 @@ shared_directory() {
 }
 try "another user's files in a shared directory stop neither checkpoints nor recovery" shared_directory
 
+# Only the copy on n2 gets SIGUSR1, and its changes then wait for the link.
+late_changes() {
+	wait_for 30 no_link_down
+	new_directory
+	here sh -c 'echo first | tee log result >/dev/null; echo draft >draft; cat >job.py' <<-'PY'
+		import os, signal, threading
+		signals = [signal.SIGUSR1, signal.SIGUSR2]
+		signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+		log, result = os.open("log", os.O_WRONLY | os.O_APPEND), os.open("result", os.O_WRONLY)
+		open("ready", "w").close()
+		while signal.sigwait(signals) == signal.SIGUSR1:
+		    for call, *words in (os.write, log, b"late\n"), (os.ftruncate, result, 0), (os.unlink, "draft"):
+		        threading.Thread(target=call, args=words).start()
+		os.write(log, b"last\n")
+	PY
+	job=$(here mosix-run -d -n n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 job.py)
+	wait_for 10 here test -e ready
+	here mosixctl checkpoint "$job" saved
+	test_number recovery/node 1 n1
+	trap 'test_number recovery/node 0 n1' EXIT
+	lab net n2 cut
+	lab sh n2 pkill -USR1 -u alice -f job.py
+	wait_for 60 is_recovered
+	wait_for 30 here mosixctl checkpoint "$job" saved
+	lab net n2 heal
+	wait_for 30 has_no_guest n2
+	wait_for 30 no_link_down
+	assert_eq "$(here mosix-run -n n2 cat log result draft | xargs)" "first first draft"
+	here mosixctl migrate "$job" n2
+	here mosixctl kill -USR2 "$job"
+	here mosixctl wait "$job"
+	assert_eq "$(here cat log result draft | xargs)" "first last first draft"
+}
+try "the copy on a node that was cut off changes no file when that node returns" late_changes
+
 campaign || exit 0
 
 power_cut_at_home() { lab kill n1 && lab start n1; }

@@ -10,6 +10,7 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_copies.h"
 #include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/link_room.h"
@@ -233,6 +234,8 @@ static int send_start(struct job *j)
 	/* The link may have changed while the start waited, and its list would lack the copy. */
 	if (n)
 		j->start.epoch = node_epoch(n);
+	/* Late changes of a lost copy there are ahead of all that the new one can send. */
+	lost_copy_remove(j->copy.node, jobid_seq(j->id));
 	j->spec->has_mfs_device = true;
 	j->spec->mfs_device = stat_shim_mfs_device();
 	m.has_grant = job_is_starting(j) && j->queued.grant;

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "common/mfs/lost_copies.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/file_shares.h"
@@ -123,6 +124,14 @@ static int check_share(const struct request *rq)
 				 rq->h.op == MFS_OP_REOPEN || rq->h.flags & MFS_FLAG_RECORD);
 }
 
+/* With this error, a record does not fail the log of the job's next copy there (records.h). */
+static int check_copy(const struct request *rq)
+{
+	if (!mfs_op_is_change(rq->h.op) || !rq->h.err)
+		return 0;
+	return lost_copy_exists(rq->s->node, rq->h.err) ? -ECANCELED : 0;
+}
+
 static void count_bytes(const struct request *rq, const struct reply *rp)
 {
 	if (rq->h.op == MFS_OP_READ)
@@ -160,6 +169,8 @@ int request_run(struct request *rq, struct reply *rp)
 	if (mfs_op_is_change(rq->h.op))
 		watch_work_for(rq->h.err);
 	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);
+	if (r == 0)
+		r = check_copy(rq);
 	if (r == 0)
 		r = record_check(rq);
 	if (r == 0)

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Records of the copies that this home has given up on a silent node. Such a node may return with
+ * changes that it could not send, when the job or its user has long gone on without them. mosixd
+ * writes the records, and mosix-mfsd refuses those changes.
+ *
+ * A record is a symbolic link below /run/mosix, so it outlives both processes. @seq is the number
+ * of the job at this home.
+ */
+#ifndef MOSIX_COMMON_MFS_LOST_COPIES_H
+#define MOSIX_COMMON_MFS_LOST_COPIES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Returns 0 or a negative errno. */
+int lost_copy_add(uint32_t node, uint32_t seq);
+bool lost_copy_exists(uint32_t node, uint32_t seq);
+/* A change does not name its copy, so call this before the job runs on that node again. */
+void lost_copy_remove(uint32_t node, uint32_t seq);
+void lost_copies_forget(uint32_t node);
+
+#endif
