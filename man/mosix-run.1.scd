@@ -369,6 +369,9 @@ Any job can run *mosixctl* and start detached jobs, on whichever node it is. The
 home, and do not end with it. Only a job with *--spread* can also start jobs without *--detach*. A job
 does not move while such a command runs.
 
+A new job is refused if its directory or output lies in a folder that only the submitting job has:
+_/run/scratch_, or its own _/dev/shm_. It does not inherit a *TMPDIR* in _/run/scratch_.
+
 ## Arrays
 
 ```

@@ -12,6 +12,7 @@
 #include "common/cleanup.h"
 #include "common/config/quantity.h"
 #include "common/config/settings.h"
+#include "common/files/mount_point.h"
 #include "common/job_id.h"
 #include "common/number.h"
 #include "policy/queue/cards.h"
@@ -271,9 +272,11 @@ static void forget_own_job(void)
 
 void queue_prepare_environment(const Mosix__QueueOptions *m)
 {
+	const char *tmpdir = getenv("TMPDIR");
 	char count[16];
 
-	unset_if_equal("TMPDIR", CONF_SCRATCH_IN_JOB);
+	if (tmpdir && path_is_within(tmpdir, CONF_SCRATCH_IN_JOB))
+		(void)unsetenv("TMPDIR");
 	forget_own_nodes();
 	if (!m)
 		return;

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/run/command/private_folders.h"
 #include "cli/slurm/command.h"
 #include "cli/slurm/directives.h"
 #include "cli/slurm/submission.h"
@@ -119,6 +120,7 @@ int sbatch_main(int argc, char **argv)
 	char *name = text_of("%s", command ? "wrap" : "sbatch"), *const *v = o.values;
 	struct job_files files;
 	struct run_opts run;
+	struct err e;
 	uint64_t job;
 
 	job_options_read_variables(&o, &typed);
@@ -135,6 +137,9 @@ int sbatch_main(int argc, char **argv)
 				   job_options_append(&o)};
 	if (!files.output)
 		files.output = v[JOB_ARRAY] ? "slurm-%A_%a.out" : "slurm-%j.out";
+	if (private_folders_refuse(files.output, &e) < 0 ||
+	    private_folders_refuse(files.error, &e) < 0)
+		fail("%s", e.text);
 	wrapper_plan_script(script, &files);
 	job_options_warn(&o);
 	warn_of_file("--output", files.output);

@@ -18,6 +18,7 @@
 
 #include "cli/run/command/find_program.h"
 #include "cli/run/command/home_shm.h"
+#include "cli/run/command/private_folders.h"
 #include "cli/run/script/script_list.h"
 #include "cli/run/user/signal_bit.h"
 #include "common/checkpoint/head.h"
@@ -349,6 +350,10 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	if (!getcwd(p.cwd, sizeof(p.cwd)) || p.cwd[0] != '/')
 		return err_sys(e, -(errno ? errno : ENOENT),
 			       "cannot get the path of the current directory (was it removed?)");
+	/* A restored job keeps its own directory. */
+	if (o->detach && !o->restore &&
+	    (private_folders_refuse(p.cwd, e) < 0 || private_folders_refuse(o->output, e) < 0))
+		return -EINVAL;
 	r = list_strings(o->argv, &argv, &p.spec.n_argv);
 	if (r >= 0)
 		r = list_strings(environ, &envp, &p.spec.n_envp);
