@@ -313,14 +313,14 @@ static int prepare_environment(struct run_opts *o, struct err *e)
 static void parse_options(const struct argp *own, struct batch_opts *o, int argc, char **argv)
 {
 	_cleanup_free_ char **words = calloc((size_t)argc + 4, sizeof(*words));
-	int count = 1;
+	int count = 2;
 
 	if (!words)
 		argp_failure(NULL, RUN_EXIT_FAILED, ENOMEM, "cannot read the options");
 	words[0] = argv[0];
-	count += run_options_take(own, &argc, argv, words + 1);
+	count += run_options_take(own, &argc, argv, words + count);
 	argp_parse(own, argc, argv, 0, NULL, o);
-	words[count++] = (char *)(o->detach ? "--detach" : "--close-fds");
+	words[1] = (char *)(o->detach ? "--detach" : "--close-fds");
 	words[count++] = (char *)"sh";
 	run_opts_parse(&o->run, count, words);
 }

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "cli/run/command/options.h"
 #include "common/array.h"
 
 /* A name with "=" takes a value. */
@@ -55,6 +56,9 @@ int run_options_take(const struct argp *own, int *argc, char **argv, char **ret)
 		const int of_run = run_option_words(argv[i]);
 		int words = of_run ? of_run : own_option_words(own, argv[i]);
 
+		if (i + of_run > *argc)
+			argp_failure(NULL, RUN_EXIT_FAILED, 0, "option '%s' requires an argument",
+				     argv[i]);
 		if (!strcmp(argv[i], "--"))
 			words = *argc;
 		for (; words && i < *argc; words--, i++) {

@@ -8,7 +8,7 @@
 /*
  * Moves those options from @argv to @ret, which has room for *@argc words, and returns their
  * number. They count only if they are written in full, so that the abbreviations of @own stay as
- * they were.
+ * they were. Exits if the last one lacks its value.
  */
 int run_options_take(const struct argp *own, int *argc, char **argv, char **ret);
 
