@@ -66,7 +66,8 @@ threads.
 *MOSIX_DEFAULTS*
 	The variables that MOSIX has set for MPI, such as *OMPI_MCA_plm_rsh_agent* and
 	*HYDRA_HOST_FILE*. MOSIX leaves those that you have set, and options of *mpirun* override them.
-	A job that the job submits does not inherit them.
+	A job that the job submits does not inherit them. *OMP_NUM_THREADS* is among them if MOSIX has
+	set it.
 
 # EXIT STATUS
 

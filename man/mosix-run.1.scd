@@ -371,6 +371,8 @@ does not move while such a command runs.
 
 A new job is refused if its directory or output lies in a folder that only the submitting job has:
 _/run/scratch_, or its own _/dev/shm_. It does not inherit a *TMPDIR* in _/run/scratch_.
+A detached or queued job also lacks the variables that describe the submitting job and its GPUs (see
+ENVIRONMENT).
 
 ## Arrays
 

@@ -260,12 +260,31 @@ static void forget_own_nodes(void)
 		(void)unsetenv(names[i]);
 }
 
-static void forget_own_job(void)
+/* A list of cards other than the one that mosixd has set is the user's choice. */
+static void forget_own_gpus(void)
 {
-	static const char *const names[] = {"MOSIX_JOB",   "MOSIX_CPUS",  "MOSIX_MEMORY_MIB",
-					    "MOSIX_ARRAY", "MOSIX_INDEX", "MOSIX_RESTARTS"};
+	const char *text = getenv("MOSIX_GPUS");
+	const int64_t count = text ? number_parse(text, 1, CARDS_MAX) : -1;
+	char list[3 * CARDS_MAX] = "0";
 
-	unset_if_equal("OMP_NUM_THREADS", getenv("MOSIX_CPUS"));
+	if (count < 0)
+		return;
+	for (int i = 1; i < count; i++)
+		snprintf(list + strlen(list), sizeof(list) - strlen(list), ",%d", i);
+	unset_if_equal("CUDA_VISIBLE_DEVICES", list);
+	unset_if_equal("ROCR_VISIBLE_DEVICES", list);
+}
+
+void queue_forget_own_job(void)
+{
+	static const char *const names[] = {"MOSIX_JOB",     "MOSIX_CPUS",  "MOSIX_MEMORY_MIB",
+					    "MOSIX_GPUS",    "MOSIX_ARRAY", "MOSIX_INDEX",
+					    "MOSIX_RESTARTS"};
+
+	/* Each job of the queue has both. Elsewhere these names are the user's. */
+	if (!getenv("MOSIX_JOB") || !getenv("MOSIX_CPUS"))
+		return;
+	forget_own_gpus();
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		(void)unsetenv(names[i]);
 }
@@ -273,19 +292,14 @@ static void forget_own_job(void)
 void queue_prepare_environment(const Mosix__QueueOptions *m)
 {
 	const char *tmpdir = getenv("TMPDIR");
-	char count[16];
+	char word[32];
 
 	if (tmpdir && path_is_within(tmpdir, CONF_SCRATCH_IN_JOB))
 		(void)unsetenv("TMPDIR");
 	forget_own_nodes();
-	if (!m)
+	if (!m || (!m->nodes && !m->has_cpus) || getenv("OMP_NUM_THREADS"))
 		return;
-	forget_own_job();
-	snprintf(count, sizeof(count), "%u", m->cpus);
-	if (m->nodes && !getenv("OMP_NUM_THREADS")) {
-		(void)setenv("OMP_NUM_THREADS", "1", true);
-		(void)setenv("MOSIX_DEFAULTS", "OMP_NUM_THREADS=1", true);
-	} else if (m->has_cpus) {
-		(void)setenv("OMP_NUM_THREADS", count, false);
-	}
+	snprintf(word, sizeof(word), "OMP_NUM_THREADS=%u", m->nodes ? 1 : m->cpus);
+	(void)setenv("OMP_NUM_THREADS", word + strlen("OMP_NUM_THREADS="), true);
+	(void)setenv("MOSIX_DEFAULTS", word, true);
 }

@@ -36,9 +36,15 @@ double queue_clock_time_seconds(const char *text);
 bool queue_gpus_parse(char *text, Mosix__QueueOptions *m);
 
 /*
- * Prepares our environment for a job with the options @m, or NULL. It removes what describes only
- * the job in which we run. It sets OMP_NUM_THREADS to an explicit --cpus, unless the user has set
- * it; BLAS and nproc obey that too. With --nodes it sets 1, because MPI starts a rank on each CPU.
+ * Removes the variables that describe the queued job in which we run, if any. Call it for a new job
+ * that is detached or queued; any other is a part of our job.
+ */
+void queue_forget_own_job(void);
+
+/*
+ * Prepares our environment for a job with the options @m, or NULL. It removes our own job's scratch
+ * folder and nodes. It sets OMP_NUM_THREADS to an explicit --cpus, unless the user has set it; BLAS
+ * and nproc obey that too. With --nodes it sets 1, because MPI starts a rank on each CPU.
  */
 void queue_prepare_environment(const Mosix__QueueOptions *m);
 

@@ -344,6 +344,8 @@ int main(int argc, char **argv)
 	occupy_stdio();
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	parse_options(&argp, &b.opts, argc, argv);
+	if (b.opts.job.queue)
+		queue_forget_own_job();
 	queue_prepare_environment(b.opts.run.spread ? NULL : &b.opts.job.message);
 	r = prepare_environment(&b.opts.run, &e);
 	if (r == 0)

@@ -94,6 +94,8 @@ int main(int argc, char **argv)
 		fprintf(stderr, "mosix-run: %s\n", text_make_safe(e.text));
 		return status;
 	}
+	if (opts.detach || opts.queue)
+		queue_forget_own_job();
 	/* The processes of a family have more than the job's CPUs. */
 	queue_prepare_environment(opts.spread ? NULL : opts.queue);
 	if (opts.scratch && setenv("TMPDIR", CONF_SCRATCH_IN_JOB, true) < 0)

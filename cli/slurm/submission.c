@@ -430,6 +430,7 @@ struct run_opts submission_prepare(const struct job_options *o, const char *defa
 	/* The tasks of MPI find each other by the name of their node. */
 	run.resident = s.tasks > 1 || v[JOB_CONSTRAINT] || v[JOB_EXCLUSIVE] || v[JOB_NODELIST];
 	forget_own_job();
+	queue_forget_own_job();
 	job_options_export(o);
 	/* Slurm binds a task to its CPUs, which gives OpenMP and BLAS the same number. */
 	queue_prepare_environment(&(Mosix__QueueOptions){.has_cpus = v[JOB_CPUS_PER_TASK] != NULL,

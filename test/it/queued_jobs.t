@@ -19,6 +19,25 @@ variables() {
 }
 step "variables give a job its number, CPUs and memory" variables
 
+# The task poses as a job with a card. Each inner job prints what it has of the task's variables.
+inner_jobs() {
+	local array
+	here sh -c 'cat >show' <<<'echo "${MOSIX_JOB:+job} $MOSIX_INDEX $MOSIX_CPUS $MOSIX_GPUS $CUDA_VISIBLE_DEVICES $OMP_NUM_THREADS"'
+	here sh -c 'cat >outer' <<-'SH'
+		export MOSIX_GPUS=1 CUDA_VISIBLE_DEVICES=0
+		inner() { mosixctl wait -q $(mosix-run -d -o inner "$@" sh show); xargs <inner; }
+		inner; inner -q --spread; CUDA_VISIBLE_DEVICES=3 inner
+	SH
+	array=$(here mosix-run --array 7 --on n2 --cpus 1 -o out-%a sh outer)
+	ends_with 0 "$array"
+	assert_eq "$(here cat out-7)" $'\njob 1\n3'
+	array=$(here env OMP_NUM_THREADS=1 mosix-run --array 8 --spread -o out-%a sh -c 'mosix-batch show; mosix-batch -q show')
+	ends_with 0 "$array"
+	assert_eq "$(here xargs -L 1 -a out-8)" $'job 8 1 1\njob 1 1'
+	assert_eq "$(here env MOSIX_INDEX=5 mosix-batch show | xargs)" 5
+}
+step "a job that another one submits lacks its variables, but the lines of a plain mosix-batch keep them" inner_jobs
+
 batch_options() {
 	assert_eq "$(here mosix-batch -q --scratch --nodes n2 <<<'echo $(hostname) $TMPDIR')" 'n2 /run/scratch'
 	assert_match "$(here mosix-batch --name --lock --class 3 --spread <<<'mosixctl ps -o name,state')" ' *--lock +running$'
