@@ -209,20 +209,24 @@ static int control_waiting(struct mosixd *d, struct waiting_job *w, uint32_t uid
 		       jobid_str(w->record->job).s);
 }
 
-static void signal_waiting_tasks(struct mosixd *d, struct waiting_job *w, uint32_t uid,
+/* Returns true if no task is left that still needs the signal. */
+static bool signal_waiting_tasks(struct mosixd *d, struct waiting_job *w, uint32_t uid,
 				 uint32_t signal)
 {
 	const Mosix__Request as_kill = {.op = MOSIX__REQUEST_OP__OP_KILL, .signal = signal};
+	bool reached_all = true;
 
 	if (!reaches_waiting_tasks(&as_kill) || send_signal(d, w, uid, signal, NULL) < 0)
-		return;
+		return false;
 	for (size_t i = 0; i < w->array->open_count; i++) {
 		struct waiting_job *task = waiting_find(w->record->job + 1 + w->array->open[i]);
 
-		if (task && turns_is_waiting(d, task))
-			(void)send_signal(d, task, uid, signal, NULL);
+		if (!task || !turns_is_waiting(d, task) ||
+		    send_signal(d, task, uid, signal, NULL) < 0)
+			reached_all = false;
 	}
 	arrays_review(d);
+	return reached_all;
 }
 
 void queue_signal_waiting(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
@@ -240,7 +244,8 @@ void queue_signal_waiting(struct mosixd *d, const struct requester *who, const M
 			job = queue_job_of_pid(who, (pid_t)job);
 		w = waiting_find(job);
 		if (w && w->array && may_control(who, w->record->uid)) {
-			signal_waiting_tasks(d, w, who->uid, m->signal);
+			if (signal_waiting_tasks(d, w, who->uid, m->signal))
+				done[reply.n_targets++] = m->targets[i];
 		} else if (w && turns_is_waiting(d, w) && may_control(who, w->record->uid) &&
 			   send_signal(d, w, who->uid, m->signal, NULL) == 0) {
 			done[reply.n_targets++] = m->targets[i];

@@ -156,6 +156,20 @@ power_cut() {
 }
 ! campaign || step "an array goes on after a power cut of its home" power_cut
 
+with_others() {
+	local first array
+	first=$(submit sleep 1000)
+	array=$(here mosix-run --array 1-3 -o /dev/null --after-any "$first" true)
+	here mosixctl kill "$first" "$array"
+	ends_with 143 "$array"
+	first=$(submit --after "$(submit sleep 1000)" true)
+	array=$(here mosix-run --array 1-3%1 -o /dev/null sh -c 'touch runs; exec sleep 1000')
+	wait_for 20 here test -e runs
+	here mosixctl kill "$first" "$array"
+	ends_with 143 "$array"
+}
+step "kill takes an array among other jobs, whether or not a task runs" with_others
+
 refusals() {
 	assert_match "$(fails here mosix-run --array 1-300000 true 2>&1)" 'at most 200000 tasks'
 	assert_match "$(fails here mosix-run --array 5-1 true 2>&1)" "'5-1' is no range"
