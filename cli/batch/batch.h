@@ -143,6 +143,8 @@ int batch_state_sync(struct batch *b, struct err *e);
 
 /* runner.c */
 
+/* True if @l has no tether, and asks to stay on one file system (see mount_edges.h). */
+bool batch_line_needs_home(const struct batch *b, const struct batch_line *l);
 /* Returns the options for the job of @l. They point to @argv, which this function fills. */
 struct run_opts batch_line_options(const struct batch *b, const struct batch_line *l,
 				   char *argv[BATCH_ARGC + 1]);

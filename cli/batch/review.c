@@ -188,6 +188,26 @@ static void warn_of_lines(struct batch *b)
 	}
 }
 
+static void warn_of_mount_edges(struct batch *b)
+{
+	for (size_t i = 0; i < b->count; i++) {
+		const struct batch_line *l = &b->lines[i];
+		char *argv[BATCH_ARGC + 1];
+
+		if (l->state != LINE_WAITING || !batch_line_needs_home(b, l))
+			continue;
+		batch_say(b,
+			  "line %zu asks to stay on one file system, which works only on its home "
+			  "node; %s",
+			  l->number,
+			  batch_line_options(b, l, argv).home
+				  ? "such lines stay there"
+				  : "elsewhere it fails at other mounts or enters them, so use "
+				    "--home");
+		return;
+	}
+}
+
 void batch_warn(struct batch *b)
 {
 	const struct batch_opts *o = &b->opts;
@@ -211,4 +231,5 @@ void batch_warn(struct batch *b)
 	if (o->detach && batch_input_file(b) && pitfall_in_input(&e))
 		batch_say(b, "%s", e.text);
 	warn_of_lines(b);
+	warn_of_mount_edges(b);
 }

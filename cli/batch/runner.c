@@ -15,6 +15,7 @@
 
 #include "cli/batch/batch.h"
 #include "cli/batch/output_dir.h"
+#include "cli/run/advice/mount_edges.h"
 #include "cli/run/deputy.h"
 #include "common/array.h"
 #include "common/clock.h"
@@ -24,6 +25,13 @@
 #define TICK_MS 200
 /* A deputy gets SIGKILL if it has not ended this long after SIGTERM. */
 #define KILL_MS 5000
+
+bool batch_line_needs_home(const struct batch *b, const struct batch_line *l)
+{
+	char *const argv[] = {l->text, NULL};
+
+	return b->opts.run.no_tether && !b->opts.run.home && mount_edges_matter(argv);
+}
 
 struct run_opts batch_line_options(const struct batch *b, const struct batch_line *l,
 				   char *argv[BATCH_ARGC + 1])
@@ -37,6 +45,7 @@ struct run_opts batch_line_options(const struct batch *b, const struct batch_lin
 	argv[3] = NULL;
 	o.message_prefix = "mosix-batch";
 	o.name = b->opts.name;
+	o.home |= !b->opts.nodes && !o.recover && batch_line_needs_home(b, l);
 	o.best = o.or_home = !job->queue && !o.home && !o.spread;
 	o.any_cpu = b->opts.nodes;
 	o.queue = job->queue ? (Mosix__QueueOptions *)&job->message : NULL;

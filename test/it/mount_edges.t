@@ -30,6 +30,17 @@ tells() {
 }
 try "mosix-run says what it does about such an option, and ignores similar ones" tells
 
+in_batch() {
+	local job
+	trap 'end_jobs_of alice' EXIT
+	job=$(lab sh -u alice n1 mosix-batch --no-tether --detach -o copy <<<'du -sx tree; sleep 1000' 2>"$test_tmp/said")
+	wait_for 20 lab sh n1 test -s /home/alice/copy/1.out
+	assert_match "$(fails lab sh n1 mosixctl migrate "$job" n2 2>&1)" home
+	assert_match "$(<"$test_tmp/said")" 'line 1 asks .* such lines stay there'
+	assert_match "$(lab sh -u alice n1 mosix-batch --no-tether -r n2 <<<'du -sx /dev/null' 2>&1)" 'use --home'
+}
+try "mosix-batch does the same for its lines" in_batch
+
 # ---------------------------------------------------------------- commands that mosix-run does not see
 
 at_home() { lab sh -u alice n1 bash -ec "$1" 2>&1; }
