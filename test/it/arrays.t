@@ -20,6 +20,8 @@ each_task_once() {
 	assert_eq "$(here cat all)" "$(for i in 1:1 3:2 5:3 9:4; do echo "$array ${i%:*} $(task "$array" "${i#*:}")"; done)"
 	wait_for 10 here test -s ends
 	assert_eq "$(here cat ends)" 'done'
+	assert_match "$(fails here mosixctl logs "$array" 2>&1)" "name one of its tasks, like ${array}_1"
+	assert_eq "$(here mosixctl logs "${array}_1")" "$array 1 $(task "$array" 1)"
 }
 step "each index runs once; --after and --on-end wait for all of them" each_task_once
 
