@@ -45,7 +45,8 @@ SIGTERM, also ends the running jobs: they get SIGTERM, and SIGKILL 5 seconds lat
 
 *-r*, *--nodes* _NODES_
 	Run jobs only on these nodes, or at home if none of them is available. _NODES_ is as for
-	*mosix-run --on*.
+	*mosix-run --on*. It is never a count: *--nodes 2* means node number 2, also with *--queue*,
+	whereas *mosix-run --nodes 2* asks for two nodes. Excludes *--home*.
 
 *-k*, *--keep-order*
 	Print the output of the jobs in the order of the input lines.

@@ -309,6 +309,17 @@ static int prepare_environment(struct run_opts *o, struct err *e)
 	return run_checkpoint_prepare(&checkpoint, o, e);
 }
 
+/* mosix-run's parser does not see our own options. */
+static void refuse_conflicts(const struct batch_opts *o)
+{
+	if (o->job.message.gpus && (o->run.spread || o->run.network || o->run.checkpoint_every))
+		argp_failure(NULL, RUN_EXIT_FAILED, 0,
+			     "--gpus excludes --spread, --net and checkpoints, because the job "
+			     "belongs to its node");
+	if (o->run.home && o->nodes)
+		argp_failure(NULL, RUN_EXIT_FAILED, 0, "--home and --nodes exclude each other");
+}
+
 /* Lets mosix-run's parser judge its options, for a job like those of the lines. */
 static void parse_options(const struct argp *own, struct batch_opts *o, int argc, char **argv)
 {
@@ -323,6 +334,7 @@ static void parse_options(const struct argp *own, struct batch_opts *o, int argc
 	words[1] = (char *)(o->detach ? "--detach" : "--close-fds");
 	words[count++] = (char *)"sh";
 	run_opts_parse(&o->run, count, words);
+	refuse_conflicts(o);
 }
 
 int main(int argc, char **argv)

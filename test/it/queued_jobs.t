@@ -39,10 +39,15 @@ inner_jobs() {
 step "a job that another one submits lacks its variables, but the lines of a plain mosix-batch keep them" inner_jobs
 
 batch_options() {
+	local options
 	assert_eq "$(here mosix-batch -q --scratch --nodes n2 <<<'echo $(hostname) $TMPDIR')" 'n2 /run/scratch'
 	assert_match "$(here mosix-batch --name --lock --class 3 --spread <<<'mosixctl ps -o name,state')" ' *--lock +running$'
 	assert_match "$(fails here mosix-batch --recover --checkpoint-every=1h <<<true 2>&1)" '^mosix-batch: --recover needs --detach'
 	assert_match "$(assert_status 125 here mosix-batch --detach --spread --send <<<true 2>&1)" "'--send' requires an argument"
+	for options in '-q --gpus 1 '{--net,--spread,--checkpoint-every=1h} '--home -r n2'; do
+		# shellcheck disable=SC2086
+		assert_match "$(assert_status 125 here mosix-batch $options <<<true 2>&1)" '^mosix-batch: --(gpus|home) .*exclude'
+	done
 	here mosix-batch --detach --recover --checkpoint-every 1s <<<'sleep 1000'
 	wait_for 20 here sh -c 'ls mosix-*.ckpt'
 }
