@@ -131,6 +131,20 @@ several() {
 }
 try "an array is one line; the queue says why jobs wait, and kills several at once" several
 
+unfolded() {
+	local array
+	array=$(start pair --array 1-2 -o /dev/null sleep 7007)
+	wait_for 20 eval '[ "$(each_node_up pgrep -xf "sleep 7007" | wc -l)" = 2 ]'
+	page open "$alice_url#jobs/pair"
+	page press "Children of $array"
+	page click '[aria-label="Choose all"]'
+	page press Kill…
+	page click 'dialog button:text-is("Kill")'
+	page notice '3 jobs have got SIGTERM'
+	assert_status 143 alice mosixctl wait -q "$array"
+}
+try "Kill takes an array together with its tasks" unfolded
+
 output() {
 	local talker
 	talker=$(start talker -n n2 -o talk.out sh -c 'printf "<b>first</b>\f\0\377\n"; until [ -e talk.go ]; do sleep 0.1; done; echo last')

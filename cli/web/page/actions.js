@@ -21,11 +21,13 @@ const titleOf = jobs => jobs.length === 1 ? `job ${jobs[0].job}` : count(jobs.le
 const sentence = (jobs, one, many) => jobs.length === 1 ? `Job ${jobs[0].job} ${one}` : `${titleOf(jobs)} ${many}`;
 
 /** The newest waiting job goes first, so that none starts in the room of another.
+ * An array passes the command to its tasks, and a job to its parts.
  * @param {string} command @param {Job[]} jobs @param {Record<string, string>} [operands] */
 async function runForEach(command, jobs, operands) {
-	const failures = [];
+	const failures = [], chosen = new Set(jobs.map(({job}) => job));
+	const leaders = jobs.filter(job => !chosen.has(job.task_of ?? '') && !chosen.has(job.part_of ?? ''));
 
-	for (const {job} of jobs.toSorted((a, b) => Math.sign(a.node) - Math.sign(b.node) || jobOrder(b.job) - jobOrder(a.job)))
+	for (const {job} of leaders.toSorted((a, b) => Math.sign(a.node) - Math.sign(b.node) || jobOrder(b.job) - jobOrder(a.job)))
 		failures.push(...await run(command, {job, ...operands}).then(() => [], error => [reasonOf(error)]));
 	if (failures.length)
 		throw new Error(jobs.length === 1 ? failures[0] : `It has failed for ${failures.length} of them: ${failures[0]}`);
