@@ -309,20 +309,32 @@ static int prepare_environment(struct run_opts *o, struct err *e)
 	return run_checkpoint_prepare(&checkpoint, o, e);
 }
 
+/* mosix-run's parser does not see our own options. */
+static void refuse_conflicts(const struct batch_opts *o)
+{
+	if (o->job.message.gpus && (o->run.spread || o->run.network || o->run.checkpoint_every))
+		argp_failure(NULL, RUN_EXIT_FAILED, 0,
+			     "--gpus excludes --spread, --net and checkpoints, because the job "
+			     "belongs to its node");
+	if (o->run.home && o->nodes)
+		argp_failure(NULL, RUN_EXIT_FAILED, 0, "--home and --nodes exclude each other");
+}
+
 /* Lets mosix-run's parser judge its options, for a job like those of the lines. */
 static void parse_options(const struct argp *own, struct batch_opts *o, int argc, char **argv)
 {
 	_cleanup_free_ char **words = calloc((size_t)argc + 4, sizeof(*words));
-	int count = 1;
+	int count = 2;
 
 	if (!words)
 		argp_failure(NULL, RUN_EXIT_FAILED, ENOMEM, "cannot read the options");
 	words[0] = argv[0];
-	count += run_options_take(own, &argc, argv, words + 1);
+	count += run_options_take(own, &argc, argv, words + count);
 	argp_parse(own, argc, argv, 0, NULL, o);
-	words[count++] = (char *)(o->detach ? "--detach" : "--close-fds");
+	words[1] = (char *)(o->detach ? "--detach" : "--close-fds");
 	words[count++] = (char *)"sh";
 	run_opts_parse(&o->run, count, words);
+	refuse_conflicts(o);
 }
 
 int main(int argc, char **argv)
@@ -344,6 +356,8 @@ int main(int argc, char **argv)
 	occupy_stdio();
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	parse_options(&argp, &b.opts, argc, argv);
+	if (b.opts.job.queue)
+		queue_forget_own_job();
 	queue_prepare_environment(b.opts.run.spread ? NULL : &b.opts.job.message);
 	r = prepare_environment(&b.opts.run, &e);
 	if (r == 0)

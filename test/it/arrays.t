@@ -20,6 +20,8 @@ each_task_once() {
 	assert_eq "$(here cat all)" "$(for i in 1:1 3:2 5:3 9:4; do echo "$array ${i%:*} $(task "$array" "${i#*:}")"; done)"
 	wait_for 10 here test -s ends
 	assert_eq "$(here cat ends)" 'done'
+	assert_match "$(fails here mosixctl logs "$array" 2>&1)" "name one of its tasks, like ${array}_1"
+	assert_eq "$(here mosixctl logs "${array}_1")" "$array 1 $(task "$array" 1)"
 }
 step "each index runs once; --after and --on-end wait for all of them" each_task_once
 
@@ -155,6 +157,20 @@ power_cut() {
 	assert_between "$(lab sh n2 grep -c '' /tmp/array.ran)" 30 32 "runs"
 }
 ! campaign || step "an array goes on after a power cut of its home" power_cut
+
+with_others() {
+	local first array
+	first=$(submit sleep 1000)
+	array=$(here mosix-run --array 1-3 -o /dev/null --after-any "$first" true)
+	here mosixctl kill "$first" "$array"
+	ends_with 143 "$array"
+	first=$(submit --after "$(submit sleep 1000)" true)
+	array=$(here mosix-run --array 1-3%1 -o /dev/null sh -c 'touch runs; exec sleep 1000')
+	wait_for 20 here test -e runs
+	here mosixctl kill "$first" "$array"
+	ends_with 143 "$array"
+}
+step "kill takes an array among other jobs, whether or not a task runs" with_others
 
 refusals() {
 	assert_match "$(fails here mosix-run --array 1-300000 true 2>&1)" 'at most 200000 tasks'
