@@ -146,15 +146,14 @@ step "kill -9 of home's mosixd loses no task, and repeats none" crashes
 # The running tasks may fail for lack of their files, and then run again.
 power_cut() {
 	local array
-	array=$(here mosix-run --array 1-30%2 --on n2 --retry 1 -o /dev/null sh -c 'echo $MOSIX_INDEX >>/mfs/n2/tmp/array.ran; sleep 0.1')
-	on_exit 'lab sh n2 rm -f /tmp/array.ran'
-	wait_for 60 lab sh n2 grep -qx 10 /tmp/array.ran
+	array=$(here mosix-run --array 1-30%2 --on n2 --retry 1 -o /dev/null sh -c 'echo $MOSIX_INDEX >>ran && sync . ran && sleep 0.1')
+	wait_for 60 here grep -qx 10 ran
 	lab kill n1
 	lab start n1
 	wait_for 60 here mosixctl status
 	ends_with 0 "$array"
-	assert_eq "$(lab sh n2 sort -nu /tmp/array.ran)" "$(seq 30)"
-	assert_between "$(lab sh n2 grep -c '' /tmp/array.ran)" 30 32 "runs"
+	assert_eq "$(here sort -nu ran)" "$(seq 30)"
+	assert_between "$(here grep -c '' ran)" 30 32 "runs"
 }
 ! campaign || step "an array goes on after a power cut of its home" power_cut
 
