@@ -64,7 +64,7 @@ signals() {
 			await test -e ready.$signal
 			kill -$signal $!
 			await test -e got.$signal
-			kill -KILL $!
+			kill -KILL $! || true # it may have ended with the command
 		done
 		mosix-rsh $part 'touch ready; sleep 1000; true' &
 		await test -e ready
