@@ -146,6 +146,10 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 	setting to running jobs. It needs the *cpu* and *memory* controllers of control groups v2;
 	without them the node logs an error, and runs its jobs unbound. Default: *no*.
 
+	A job that is already larger than its *--memory* when it arrives, or at such a reload, gets
+	only the limit on CPU time. So does a job with *--spread*, and the processes that leave it get
+	no limit. *memory* in *[users]* still holds for them.
+
 # [BALANCE]
 
 *enabled* = *yes* | *no*

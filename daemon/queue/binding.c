@@ -9,6 +9,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/user_cgroup.h"
 #include "daemon/copies/copies.h"
+#include "daemon/copies/copy_memory.h"
 
 /* A copy whose limits this daemon has set or lifted. */
 static struct known_copy {
@@ -25,12 +26,20 @@ static struct known_copy *find_known(const struct copy *c)
 	return k;
 }
 
-static void update(const struct copy *c)
+/* The job has grown where nothing bound it, and its limit would kill it at once. */
+static bool has_outgrown(const struct copy *c)
+{
+	return c->need.memory_mib && copy_read_memory(c).bytes > (uint64_t)c->need.memory_mib << 20;
+}
+
+/* @is_new: the program has only just begun. */
+static void update(const struct copy *c, bool is_new)
 {
 	static bool has_logged;
 	const bool binds = c->d->config.conf.binds_needs;
 	struct known_copy *k = find_known(c);
 	char cgroup[CGROUP_PATH_MAX + 64];
+	uint32_t memory_mib;
 	struct err e;
 	int r;
 
@@ -43,9 +52,10 @@ static void update(const struct copy *c)
 	}
 	if (k)
 		k->is_bound = binds;
+	memory_mib = binds && (is_new || !has_outgrown(c)) ? c->need.memory_mib : 0;
 	copy_cgroup(c, cgroup, sizeof(cgroup));
 	r = user_cgroup_limit_copy(cgroup, c->in_user_cgroup ? c->uid : 0, binds ? c->need.cpus : 0,
-				   binds ? c->need.memory_mib : 0, &e);
+				   memory_mib, &e);
 	if (r < 0 && !has_logged && access(cgroup, F_OK) == 0) {
 		log_err("Jobs run unbound in spite of [queue] binding: %s", e.text);
 		has_logged = true;
@@ -55,7 +65,7 @@ static void update(const struct copy *c)
 void binding_on_start(struct copy *c, Mosix__GuestStartResult *result)
 {
 	if (!result->error && !result->exec_error)
-		update(c);
+		update(c, !c->resume_mib);
 }
 
 void binding_on_copy_removed(struct copy *c)
@@ -70,5 +80,5 @@ void binding_tick(struct mosixd *d)
 {
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
 		if (c->state == MOSIX__GUEST_STATE__GUEST_RUNNING)
-			update(c);
+			update(c, false);
 }

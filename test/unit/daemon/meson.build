@@ -1,4 +1,5 @@
 unit_tests += {
+  'daemon_binding': [files('../../../daemon/queue/binding.c'), [dep_daemon]],
   'daemon_connection': [[], [dep_daemon]],
   'daemon_exit_statuses': [[], [dep_daemon]],
   'daemon_firewall': [files('../../../daemon/check/firewall_rules.c'), [dep_common, dep_jansson]],
