@@ -23,10 +23,10 @@ static const char *control_socket_path(void)
 static int connect_error(int r, struct err *e)
 {
 	if (r == -ENOENT && access(INIT_STATE_FILE, F_OK) == 0)
-		return err_set(
-			e, r,
-			"this command runs inside a job, which cannot reach the cluster; start "
-			"that job with 'mosix-run --spread'");
+		return err_set(e, r,
+			       "this command runs inside a job, which cannot reach the cluster "
+			       "from this node; start that job with 'mosix-run -h', and without "
+			       "--spread");
 	if (r == -ENOENT || r == -ECONNREFUSED)
 		return err_set(e, r,
 			       "mosixd does not run on this node (nothing listens on %s): start it "

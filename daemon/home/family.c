@@ -134,7 +134,11 @@ int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e)
 	s->parent = s->host = 0;
 	if (c->inside && (!root || root->life.is_killed || job_has_ended(root)))
 		return err_set(e, -ESRCH, "The job that starts this one is ending");
-	if (root && (!root->spec->spread || c->caller) && !s->detach)
+	if (root && root->spec->spread && c->caller && !s->detach)
+		return err_set(e, -ENOTSUP,
+			       "this command runs inside a job that cannot come home, which can "
+			       "start only detached jobs; use --detach and mosixctl wait");
+	if (root && !root->spec->spread && !s->detach)
 		return err_set(
 			e, -ENOTSUP,
 			"this command runs inside a job, which can start only detached jobs; "

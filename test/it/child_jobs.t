@@ -38,6 +38,19 @@ grandchild() {
 }
 try "a child that starts a job comes home for that" grandchild
 
+bound_child() {
+	local option
+	for option in --resident '-q --scratch' -L; do
+		assert_eq "$(family <<-SH
+			mosix-run --spread mosix-run $option -n n2 sh -ec 'mosixctl wait -q \$(mosix-run -q -d -o out echo ran); where'
+			cat out; rm out
+		SH
+		)" $'away\nran' "with $option"
+	done
+	assert_match "$(family <<<'mosix-run --spread mosix-run -L -n n2 mosix-run true')" 'cannot come home.*use --detach'
+}
+try "a child that cannot come home runs mosixctl and starts detached jobs where it is" bound_child
+
 inner_pids() {
 	assert_eq "$(family <<-'SH'
 		mosix-run --spread sh -ec 'mosix-run sh -c ": >ready; await go; where" & await ready

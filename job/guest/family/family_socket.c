@@ -57,7 +57,7 @@ int family_socket_listen(struct family_socket *f, struct err *e)
 	char dir[PATH_MAX], path[PATH_MAX];
 	int r;
 
-	if (c->spec->parent && !job_copy_is_at_home(c))
+	if (c->spec->automatic && !job_copy_is_at_home(c))
 		return 0;
 	snprintf(dir, sizeof(dir), "%s/ext" CONF_RUN, c->container.dir);
 	snprintf(path, sizeof(path), "%s/ext" CONF_CONTROL_SOCK, c->container.dir);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Gives a job a control.sock of its own. The guest only accepts the connections and hands them to
- * mosixd, which so knows from which job each has come. A child job has one only at home, where the
- * tether brings it, because it may need a deputy there.
+ * mosixd, which so knows from which job each has come. The tether brings a child job home for that,
+ * because it may need a deputy there. An automatic child has the socket only at home.
  */
 #ifndef MOSIX_JOB_GUEST_FAMILY_FAMILY_SOCKET_H
 #define MOSIX_JOB_GUEST_FAMILY_FAMILY_SOCKET_H

@@ -241,7 +241,8 @@ static void judge_unix_connect(struct trial *t)
 	struct service *s = &t->verdict->service;
 	struct stat st;
 
-	if (t->copy->spec->parent && strcmp(name, CONF_CONTROL_SOCK) == 0) {
+	/* A locked child cannot come home, so it uses its own socket like any other job. */
+	if (t->copy->spec->parent && !t->copy->spec->lock && strcmp(name, CONF_CONTROL_SOCK) == 0) {
 		pull(t, "talks to mosixd");
 	} else if (*name && find_file(t, AT_FDCWD, name, S_IFSOCK, &st)) {
 		s->kind = SERVICE_FILE;
