@@ -90,6 +90,9 @@ The job's user gets a warning that names the file. The job does not move, and *m
 *close*(2) on a network file system. After failed stores that lasts for good, because at home the
 job would have got SIGBUS.
 
+This holds on all nodes of a job with *--nodes*, which therefore ends only when each has reported.
+If one of them dies first, the status is 125 too.
+
 # LOCKS
 
 Both *flock*(2) and *fcntl*(2) locks on files exclude processes on all nodes. A job that calls

@@ -231,8 +231,12 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 			       .parking = &parking,
 			       .status = EXIT_FAILED << 8};
 
-	for (size_t i = 0; m && i < m->n_notices; i++)
-		notices_keep(j, m->notices[i]);
+	for (size_t i = 0; m && i < m->n_notices; i++) {
+		if (j->spec->queue && j->spec->queue->leader)
+			deputy_send_notice(j, m->notices[i]);
+		else
+			notices_keep(j, m->notices[i]);
+	}
 	if (parking && parking->why)
 		ev.kind = LIFE_ON_SAVED;
 	else if (m && !m->lost)

@@ -105,10 +105,13 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	if (job_is_sought(j))
 		job_search_on_exited(j, from, m);
 	note_cpu_time(j, m);
-	if (j->move.arbiter)
+	if (j->move.arbiter) {
 		PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
-	else if (j->copy.gen == m->gen && j->copy.node == from)
+	} else if (j->copy.gen == m->gen && j->copy.node == from) {
+		if (j->spec->queue && j->spec->queue->n_parts && ASK(d, delays_end, j, m))
+			return 0;
 		job_end(j, m, NULL);
+	}
 	job_acknowledge_end(j, from, m->gen);
 	return 0;
 }

@@ -33,11 +33,11 @@ static void warn(struct job *j, char *text)
 	deputy_send_notice(j, text);
 }
 
-/* A family gets one warning, not one for each of its children. */
+/* A family gets one warning, not one for each of its children. So does a job with parts. */
 void warnings_check_clock(struct job *j)
 {
 	const struct node *n = job_runs(j) ? nodes_find(j->d, j->copy.node) : NULL;
-	struct job *told = j->spec->parent ? jobs_find(j->d, j->spec->parent) : j;
+	struct job *told = job_freezes_with(j) ? jobs_find(j->d, job_freezes_with(j)) : j;
 	char text[ERR_MAX];
 
 	if (!n || !told || told->warned.of_clock || MAX(n->ahead_ms, n->behind_ms) < SKEW_MS)

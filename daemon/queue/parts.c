@@ -6,17 +6,24 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/param.h>
+#include <sys/wait.h>
+#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
+#include "common/log.h"
+#include "common/mfs/lost_writes.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
+#include "daemon/home/record.h"
+#include "daemon/home/reports.h"
 #include "daemon/home/signals.h"
 #include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/queued_start.h"
@@ -36,6 +43,13 @@ struct held_parts {
 	uint64_t jobs[NEED_NODES_MAX];
 	uint32_t nodes[NEED_NODES_MAX];
 };
+
+/* The report of a job that has exited, and waits for the end of its parts. */
+static struct delayed_end {
+	Mosix__GuestExited *report;
+	uint32_t node;
+	struct delayed_end *next;
+} *delayed_ends;
 
 static struct ev_timer check;
 
@@ -85,13 +99,25 @@ static struct waiting_job *find_waiting_leader(const struct job *part)
 	return w && w->parts && lists(w->parts->jobs, w->parts->count, part->id) ? w : NULL;
 }
 
-static bool is_claimed(const struct job *part)
+static struct job *find_started_leader(const struct job *part)
 {
-	const struct job *leader = jobs_find(part->d, part->spec->queue->leader);
+	struct job *leader = jobs_find(part->d, part->spec->queue->leader);
 	const Mosix__QueueOptions *q =
 		leader && !job_has_ended(leader) ? leader->spec->queue : NULL;
 
-	return find_waiting_leader(part) || (q && lists(q->parts, q->n_parts, part->id));
+	return q && lists(q->parts, q->n_parts, part->id) ? leader : NULL;
+}
+
+static bool is_claimed(const struct job *part)
+{
+	return find_waiting_leader(part) || find_started_leader(part);
+}
+
+static bool has_ending_leader(const struct job *part)
+{
+	const struct job *leader = find_started_leader(part);
+
+	return leader && leader->spec->queue->is_ending;
 }
 
 static bool is_on_silent_node(const struct job *j)
@@ -110,13 +136,13 @@ static bool is_on_dead_node(const struct job *j)
 	return !n || (n->reported_lost && node_is_lost(n));
 }
 
-/* Returns a part of @j that has ended or @is_away, or 0. */
+/* Returns a part of @j that has ended too early or @is_away, or 0. */
 static uint64_t find_lost_part(const struct job *j, bool (*is_away)(const struct job *j))
 {
 	for (size_t i = 0; i < j->spec->queue->n_parts; i++) {
 		const struct job *part = jobs_find(j->d, j->spec->queue->parts[i]);
 
-		if (!part || job_has_ended(part) || is_away(part))
+		if (!part || job_has_ended(part) ? !j->spec->queue->is_ending : is_away(part))
 			return j->spec->queue->parts[i];
 	}
 	return 0;
@@ -126,15 +152,60 @@ static bool is_broken(const struct job *j)
 {
 	if (!job_is_under_way(j) || (!j->spec->queue->leader && !j->spec->queue->n_parts))
 		return false;
-	return is_on_dead_node(j) || (!j->life.is_killed && find_lost_part(j, is_on_dead_node));
+	return is_on_dead_node(j) || (!j->life.is_killed && !j->spec->queue->is_ending &&
+				      find_lost_part(j, is_on_dead_node));
 }
 
 /* Only SIGKILL gives up a job on a dead node. A frozen job would take no signal. */
-static void end_broken(struct job *j)
+static void end_by_signal(struct job *j)
 {
 	if (job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		(void)job_freeze(j, false, NULL);
 	(void)job_signal(j, SIGKILL, NULL);
+}
+
+/* Only a success is worth the wait for a silent node, which lasts until that counts as dead. */
+static bool awaits_parts(const struct job *j, const Mosix__GuestExited *m)
+{
+	const Mosix__QueueOptions *q = j->spec->queue;
+
+	if (m->lost || j->life.is_killed || job_has_ended(j) ||
+	    (m->status && find_lost_part(j, is_on_silent_node)))
+		return false;
+	for (size_t i = 0; i < q->n_parts; i++) {
+		const struct job *part = jobs_find(j->d, q->parts[i]);
+
+		if (part && !job_has_ended(part) && nodes_find(j->d, part->copy.node))
+			return true;
+	}
+	return false;
+}
+
+static void drop_delayed_end(struct delayed_end *x)
+{
+	LL_DELETE(delayed_ends, x);
+	msg_free(x->report);
+	free(x);
+}
+
+static void finish_delayed_ends(struct mosixd *d)
+{
+	for (struct delayed_end *x = delayed_ends, *next; x; x = next) {
+		const struct job *j = jobs_find(d, x->report->job);
+
+		next = x->next;
+		if (j && j->copy.gen == x->report->gen && awaits_parts(j, x->report))
+			continue;
+		FAIL_POINT("queue/parts-ended");
+		(void)jobs_on_exited(d, x->node, x->report);
+		drop_delayed_end(x);
+	}
+}
+
+void parts_free(void)
+{
+	while (delayed_ends)
+		drop_delayed_end(delayed_ends);
 }
 
 void parts_tick(struct mosixd *d)
@@ -143,11 +214,13 @@ void parts_tick(struct mosixd *d)
 		next = j->hh.next;
 		if (!j->spec->queue || job_has_ended(j))
 			continue;
-		if (is_broken(j))
-			end_broken(j);
+		/* Unlike job_kill(), a signal lets the guest report what the part has lost. */
+		if (is_broken(j) || (has_ending_leader(j) && !j->signals.count))
+			end_by_signal(j);
 		else if (j->spec->queue->leader && !j->life.is_killed && !is_claimed(j))
 			job_kill(j, "its job no longer needs this part");
 	}
+	finish_delayed_ends(d);
 }
 
 static void on_check(struct ev_loop *loop, struct ev_timer *t, int revents)
@@ -189,16 +262,87 @@ struct waiting_job *parts_on_job_ended(const struct job *j)
 	return find_waiting_leader(j);
 }
 
+static void record_leader(struct job *j)
+{
+	if (job_write_record(j) < 0)
+		log_err("Job %s: cannot record the end of its parts", jobid_str(j->id).s);
+}
+
+bool parts_delay_end(struct job *j, const Mosix__GuestExited *m)
+{
+	struct delayed_end *x;
+
+	if (!awaits_parts(j, m))
+		return false;
+	for (x = delayed_ends; x; x = x->next)
+		if (x->report->job == m->job && x->report->gen == m->gen)
+			return true;
+	x = calloc(1, sizeof(*x));
+	if (!x || !(x->report = msg_copy(&m->base))) {
+		log_err("Out of memory");
+		abort(); /* the next daemon gets the report again */
+	}
+	msg_free(steal_ptr(x->report->load));
+	x->node = j->copy.node;
+	LL_PREPEND(delayed_ends, x);
+	JOB_STEP(j, RUNS); /* home may have missed its start */
+	j->spec->queue->has_is_ending = j->spec->queue->is_ending = true;
+	record_leader(j);
+	/* Its parts are frozen with it. */
+	if (job_is_frozen(j, LIFE_FROZEN_BY_USER))
+		(void)job_freeze(j, false, NULL);
+	check_soon(j->d);
+	return true;
+}
+
+void parts_on_job_signalled(struct job *j, uint32_t signal)
+{
+	if (signal == SIGKILL && j->spec->queue && j->spec->queue->is_ending)
+		job_kill(j, "it got SIGKILL while it waited for its parts");
+}
+
+/* The job's record gets a failure before the part's gets the end, so that no crash loses it. */
+static void on_part_ending(struct job *part)
+{
+	/* mosix-rshd may fail with the same status, but then without a reason. */
+	const bool has_lost_writes =
+		part->end.status == W_EXITCODE(LOST_WRITES_STATUS, 0) && *part->end.reason;
+	const bool has_failed = part->end.lost || has_lost_writes;
+	struct job *leader = find_started_leader(part);
+	struct err e;
+
+	if (leader && has_failed && !leader->spec->queue->part_failure) {
+		err_set(&e, 0, "its part on %s is lost, perhaps with data that it had written: %s",
+			node_title(part->d, part->copy.node), part->end.reason);
+		leader->spec->queue->part_failure =
+			strdup(part->end.lost ? e.text : part->end.reason);
+		record_leader(leader);
+	}
+	/* These are the usual ends of a part, and no loss. */
+	if ((has_ending_leader(part) && !has_failed) ||
+	    (part->life.is_killed && !is_claimed(part))) {
+		part->end.status = 0;
+		part->end.lost = false;
+		*part->end.reason = '\0';
+	}
+}
+
 void parts_on_job_ending(struct job *j)
 {
 	const Mosix__QueueOptions *q = j->spec->queue;
 	uint64_t lost;
 
-	/* This is the usual end of a part, and no loss. */
-	if (q && q->leader && j->life.is_killed && !is_claimed(j)) {
-		j->end.status = 0;
-		j->end.lost = false;
-		*j->end.reason = '\0';
+	if (q && q->leader)
+		on_part_ending(j);
+	/* Its parts have not reported, so it is no success. */
+	if (q && q->is_ending && j->life.is_killed && !j->end.status)
+		j->end.status = SIGKILL;
+	if (q && q->part_failure && !j->end.status && !j->end.lost) {
+		if (*j->end.reason)
+			deputy_send_notice(j, j->end.reason);
+		j->end.status = W_EXITCODE(LOST_WRITES_STATUS, 0);
+		snprintf(j->end.reason, sizeof(j->end.reason), "%s", q->part_failure);
+		return;
 	}
 	if (!q || !q->n_parts || !j->end.status || j->life.is_killed || q->was_told_to_end ||
 	    job_may_start_again(j))

@@ -6,6 +6,9 @@
  *
  * A part that no waiting or running job claims is killed, and so is a job that has lost a part
  * or a node. These two rules are all the recovery: a new daemon lets a waiting job gather anew.
+ *
+ * When the job exits, home ends its parts first, so that their writes and warnings have arrived.
+ * Meanwhile the job's node keeps the report of the exit, and repeats it for a new daemon.
  */
 #ifndef MOSIX_DAEMON_QUEUE_PARTS_H
 #define MOSIX_DAEMON_QUEUE_PARTS_H
@@ -34,7 +37,11 @@ void parts_release(struct mosixd *d, struct waiting_job *w);
 struct waiting_job *parts_on_job_recorded(const struct job *j);
 struct waiting_job *parts_on_job_ended(const struct job *j);
 void parts_on_job_ending(struct job *j);
-/* Applies the two rules. */
+void parts_on_job_signalled(struct job *j, uint32_t signal);
+/* Answers the event delays_end. */
+bool parts_delay_end(struct job *j, const Mosix__GuestExited *m);
+/* Applies the two rules, and ends the jobs that no longer wait for their parts. */
 void parts_tick(struct mosixd *d);
+void parts_free(void);
 
 #endif

@@ -42,6 +42,7 @@ int queue_new(struct mosixd *d, struct err *e)
 
 void queue_free(void)
 {
+	parts_free();
 	waiting_close();
 }
 
@@ -141,6 +142,8 @@ const struct subscriptions queue_subscriptions = {
 	.describe_job = time_limit_describe,
 	.job_loaded = time_limit_load,
 	.job_recorded = turns_on_job_recorded,
+	.job_signalled = parts_on_job_signalled,
+	.delays_end = parts_delay_end,
 	.job_ending = on_job_ending,
 	.job_ended = on_job_ended,
 	.job_dropped = on_job_dropped,

@@ -661,6 +661,11 @@ Mosix__GuestExited *guest_job_exited(void)
 	return life.exited.has_job ? &life.exited : NULL;
 }
 
+static bool is_part(const struct guest *g)
+{
+	return g->copy.spec->queue && g->copy.spec->queue->leader;
+}
+
 /* Returns what the user must know about the end of the job, or NULL. */
 static char *list_warnings(const struct guest *g)
 {
@@ -668,12 +673,12 @@ static char *list_warnings(const struct guest *g)
 		bool applies;
 		const char *text;
 	} warnings[] = {
-		{*life.loss.text, life.loss.text},
+		{*life.loss.text && !is_part(g), life.loss.text},
 		{*life.delivery.text, life.delivery.text},
 		{memory_use_has_lost_process(g->copy.cgroup),
 		 "the kernel has killed a process of the job for lack of memory; -m reserves some, "
 		 "unless the node limits its users; a queued job may get no more than its -m"},
-		{life.end.killed_others,
+		{life.end.killed_others && !is_part(g),
 		 "the program has left processes running, which were killed; "
 		 "--wait-all waits for them"},
 		{life.end.has_keyed_ipc && !job_spec_shares_ipc(g->copy.spec) &&
@@ -703,12 +708,15 @@ static void add_notices(const struct guest *g, Mosix__GuestExited *m)
 	m->n_notices = daemon_kept_notices(g->daemon, &m->notices);
 }
 
-/* The job's processes have closed their files, so home has answered all of their writes. */
+/*
+ * The job's processes have closed their files, so home has answered all of their writes. A part
+ * always ends by a kill, and home gives its loss to its job (daemon/queue/parts.h).
+ */
 static void check_lost_writes(const struct guest *g)
 {
 	struct err e;
 
-	if (life.status || !life.main_ended || !lost_writes_find(g->copy.job, &e))
+	if ((life.status && !is_part(g)) || !life.main_ended || !lost_writes_find(g->copy.job, &e))
 		return;
 	life.status = W_EXITCODE(LOST_WRITES_STATUS, 0);
 	err_set(&life.loss, 0, "%s; the job has not noticed that, so its status is %d instead of 0",
@@ -738,6 +746,8 @@ static Mosix__GuestExited *describe_end(const struct guest *g)
 		m->text = (char *)"the job's first process was killed, and all others with it";
 	else if (!g->copy.spec->detach)
 		m->text = list_warnings(g);
+	else if (is_part(g) && *life.loss.text)
+		m->text = life.loss.text;
 	if (g->copy.spec->detach)
 		add_notices(g, m);
 	if (cgroup_cpu_usec(g->copy.cgroup, &m->cpu_usec) < 0)

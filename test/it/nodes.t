@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks mosix-run --nodes without MPI. SEED=N repeats the last step.
-# everyday: a job with --nodes gets all its nodes or none, and leaves no part behind; two homes never deadlock
+# everyday: a job with --nodes gets all its nodes or none, leaves no part behind, and learns of their losses; two homes never deadlock
 # campaign: faults while it gathers and runs; no CPU is granted twice under kill -9 and partitions
 # time limit: 900 s
 # shellcheck disable=SC2016
@@ -104,6 +104,43 @@ inner_job() {
 }
 step "MPI's variables yield to the user's, and stay out of jobs that the job submits" inner_job
 
+# The stores of lose.py to a mapping do not fit on the disk, and no call tells it so.
+small_disk() {
+	lab sh n1 sh -ec 'mkdir -p $0; mountpoint -q $0 || mount -t tmpfs -o size=1m,mode=777 small $0' /home/alice/small
+	here tee lose.py >/dev/null <<-EOF
+		import mmap
+		with open("../small/out", "w+b") as f:
+		    f.truncate(4 << 20)
+		    with mmap.mmap(f.fileno(), 4 << 20) as m:
+		        m[:] = b"x" * (4 << 20)
+	EOF
+}
+on_exit "lab sh n1 sh -c 'umount -l /home/alice/small && rmdir /home/alice/small' 2>/dev/null"
+on_part='mosix-rsh -n $(tail -1 $MOSIX_NODE_FILE)'
+
+lost_writes() {
+	local next
+	small_disk
+	assert_match "$(assert_status 125 here mosix-run -q --nodes 2 --on n2,n3 sh -c "$on_part python3 lose.py" 2>&1)" \
+		'could not store data.*125 instead of 0'
+	assert_match "$(assert_status 3 here mosix-run -q --nodes 2 --on n2,n3 sh -c "$on_part python3 lose.py; exit 3" 2>&1)" \
+		'could not store data'
+	job=$(wide sh -c "$on_part python3 lose.py")
+	next=$(submit --after "$job" touch ran)
+	ends_with 125 "$job"
+	explains "$job" 'could not store data'
+	ends_with 125 "$next"
+	here test ! -e ran
+}
+step "data that is lost on a further node gives a warning, and 125 instead of 0" lost_writes
+
+part_notices() {
+	assert_eq "$(here mosix-run -q --nodes 2 --on n2,n3 sh -c "$on_part flock . true" 2>&1 | grep -c 'locks the directory')" 1
+	assert_eq "$(here mosix-run -q --nodes 2 --on n2,n3 sh -c "$on_part 'sleep 1000 >/dev/null 2>&1 &'" 2>&1)" ""
+	no_part_left
+}
+step "a part's warning reaches the user once, its usual end gives none, and it ends before the job" part_notices
+
 campaign || exit 0
 needs_fail_points
 on_exit "for n in n1 n2 n3 n4; do lab start \$n; lab net \$n heal; done >/dev/null 2>&1"
@@ -205,6 +242,19 @@ crashes() {
 }
 long_step "kill -9 of any mosixd harms no job, whether it gathers or runs" crashes
 
+crash_at_end() {
+	small_disk
+	lab sh n1 sh -c 'echo kill >/run/mosix-fail/queue.parts-ended'
+	job=$(wide sh -c "$on_part python3 lose.py")
+	wait_for 30 lab sh n1 test ! -e /run/mosix-fail/queue.parts-ended
+	wait_for 30 here mosixctl status
+	ends_with 125 "$job"
+	lab sh n1 sh -c 'echo kill >/run/mosix-fail/queue.parts-ended'
+	assert_eq "$(here mosix-run -q --nodes 3 --on n2,n3,n4 echo ran)" ran
+	lab sh n1 test ! -e /run/mosix-fail/queue.parts-ended
+}
+long_step "kill -9 of home between the end of the parts and that of the job keeps its status" crash_at_end
+
 array() {
 	local array
 	array=$(here mosix-run --array 1-6 --nodes 2 --cpus "$cpus" -o 'out.%a' sh -c "$on_each" 'echo $MOSIX_INDEX $(hostname)')
@@ -279,6 +329,44 @@ dead_while_running() {
 	lab sh n1 sh -c ': >/etc/mosix/mosixd.conf; systemctl reload mosixd'
 }
 long_step "the death of a part's node, or of the first node, ends the whole job; --retry runs it again" dead_while_running
+
+# exits_during_outage: sets $job, which has exited with 0, and $node, which is cut off and has its part
+exits_during_outage() {
+	here rm -f began go
+	job=$(submit --nodes 2 --on n2,n3 sh -c "echo >began; $await_go")
+	wait_for 20 has_lines began 1
+	node=$(parts | awk '{ print $2 }')
+	lab net "$node" cut
+	wait_for 60 is_dead "$node"
+	here touch go
+	wait_for 20 fails has_job_shell
+	assert_match "$(here mosixctl ps -o job)" "$job"
+}
+has_job_shell() { [ -n "$(each_node_up pgrep -f '^sh -c echo >began')" ]; }
+outage_at_end() {
+	local node
+	exits_during_outage
+	crash n1
+	heal
+	ends_with 0 "$job"
+	wait_for 30 no_link_down
+	exits_during_outage
+	here mosixctl kill -KILL "$job"
+	ends_with 137 "$job"
+	heal
+	wait_for 30 no_link_down
+	wait_for 30 no_part_left
+	exits_during_outage
+	test_number dead-nodes/margin-ms 500 n1
+	lab sh n1 sh -c 'printf "[cluster]\ngrace = 1\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	ends_with 125 "$job"
+	explains "$job" "its part on $node.* is lost"
+	lab sh n1 sh -c ': >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	heal
+	wait_for 30 no_link_down
+	wait_for 30 no_part_left
+}
+long_step "a job that has exited waits for a part's silent node, and fails if that dies or the job is killed" outage_at_end
 
 # Each process of a job holds a connection to the witness of its node, who so sees even the end of a killed one.
 witness='

@@ -93,12 +93,21 @@ void deputy_send_parked(const struct job *j, const char *text)
 
 void deputy_send_notice(struct job *j, const char *text)
 {
+	const uint64_t leader = j->spec->queue ? j->spec->queue->leader : 0;
+	const uint64_t id = leader ? leader : j->id;
+	struct mosixd *d = j->d;
 	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;
 
-	if (!ended_jobs_add_notice(j->d, j->id, text))
+	if (leader) {
+		/* The report of a part's end repeats its last notices. */
+		if (!notices_keep(j, text))
+			return;
+		j = jobs_find(d, leader);
+	}
+	if (!ended_jobs_add_notice(d, id, text) && j)
 		notices_keep(j, text);
 	m.text = (char *)text;
-	if (j->client)
+	if (j && j->client)
 		conn_send(j->client->conn, MOSIX__MSG_TYPE__MSG_JOB_NOTICE, &m.base, -1);
 }
 

@@ -21,7 +21,10 @@ void job_send_ended(struct job *j);
 void deputy_send_moved(struct job *j);
 /* Sends what the deputy of a parked job must know, and @text for the user unless it is NULL. */
 void deputy_send_parked(const struct job *j, const char *text);
-/* Has the deputy, if one is connected, print @text. A detached job keeps it (ended/notices.h). */
+/*
+ * Has the deputy, if one is connected, print @text. A detached job keeps it (ended/notices.h). The
+ * notice of a part goes to its job.
+ */
 void deputy_send_notice(struct job *j, const char *text);
 /* These answer the JobStart with that @serial, which has led to no running job. @c may be NULL. */
 void deputy_refuse(struct client *c, uint64_t serial, const char *text);

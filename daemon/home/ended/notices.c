@@ -78,13 +78,15 @@ static struct notices *get_notices(const struct job *j)
 	return n;
 }
 
-void notices_keep(const struct job *j, const char *text)
+bool notices_keep(const struct job *j, const char *text)
 {
 	const struct job *root = j->spec->parent ? jobs_find(j->d, j->spec->parent) : j;
 	struct notices *n = root && root->spec->detach && text && *text ? get_notices(root) : NULL;
 
-	if (n && notices_append(&n->texts, &n->count, text))
-		timer_soon(j->d->loop, &n->save);
+	if (!n || !notices_append(&n->texts, &n->count, text))
+		return false;
+	timer_soon(j->d->loop, &n->save);
+	return true;
 }
 
 size_t notices_of(uint64_t job, char ***ret_texts)

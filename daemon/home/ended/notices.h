@@ -11,8 +11,11 @@
 
 #define NOTICES_MAX 16
 
-/* Keeps @text if @j is detached, or for its root if that is. The record is written a bit later. */
-void notices_keep(const struct job *j, const char *text);
+/*
+ * Keeps @text if @j is detached, or for its root if that is. The record is written a bit later.
+ * Returns true if the text is kept and new.
+ */
+bool notices_keep(const struct job *j, const char *text);
 /* Returns the number of the job's notices. *@ret_texts is valid until the next change. */
 size_t notices_of(uint64_t job, char ***ret_texts);
 /* Adds a safe copy of @text to a list that owns its strings. Returns true if that has changed. */
