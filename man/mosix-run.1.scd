@@ -366,8 +366,8 @@ negative priority also yields to other users. A positive priority goes before ot
 root has set it.
 
 Any job can run *mosixctl* and start detached jobs, on whichever node it is. The new jobs have the same
-home, and do not end with it. Only a job with *--spread* can also start jobs without *--detach*. A job
-does not move while such a command runs.
+home, and do not end with it. Only a job with *--spread*, or a child of it that can come home, can also
+start jobs without *--detach*. A job does not move while such a command runs.
 
 A new job is refused if its directory or output lies in a folder that only the submitting job has:
 _/run/scratch_, or its own _/dev/shm_. It does not inherit a *TMPDIR* in _/run/scratch_.
