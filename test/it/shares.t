@@ -73,6 +73,7 @@ blocked_opens() {
 	wait_for 10 alice 'test -e leased'
 	job=$(alice 'mosix-run -d -n n2 -o out python3 opens.py')
 	wait_for 20 has_threads 512
+	assert_between "$(lab sh n1 awk '/BREAKER/ { n++ } END { print n + 0 }' /proc/locks)" 0 16 "opens that poll in the kernel"
 	bob_works
 	# Linux would break the lease after 45 s.
 	assert_eq "$(alice 'cat out')" "" "output of alice's job before the lease ends"

@@ -6,6 +6,8 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -27,6 +29,8 @@
 
 /* O_DIRECT is left out: its alignment rules concern the program's buffer, not the server's. */
 #define OPEN_FLAGS (O_ACCMODE | O_APPEND | O_TRUNC | O_SYNC | O_DSYNC | O_NOATIME)
+#define BLOCKING_OPENS_MAX 8u
+#define LEASE_PAUSE_MAX_US 256000u
 
 static int open_flags(uint64_t a)
 {
@@ -56,6 +60,27 @@ static int check_regular_file(int fd)
 }
 
 /*
+ * Linux may wake an open that waits for a lease at every tick, and hundreds of those would starve
+ * all other requests. So only a few opens may wait there, and the rest try again at a slower pace.
+ */
+static int open_past_lease(int fd, int flags)
+{
+	static atomic_uint blocking;
+
+	for (useconds_t pause = 1000;; pause = MIN(2 * pause, LEASE_PAUSE_MAX_US)) {
+		const bool may_block = blocking++ < BLOCKING_OPENS_MAX;
+		_cleanup_fd_ int file = reopen_fd(fd, may_block ? flags : flags | O_NONBLOCK);
+
+		blocking--;
+		if (may_block || (file < 0 && file != -EAGAIN))
+			return steal_fd(&file);
+		if (file >= 0)
+			return fcntl(file, F_SETFL, flags) < 0 ? -errno : steal_fd(&file);
+		usleep(pause);
+	}
+}
+
+/*
  * Opens a program for execution. That needs read permission too: the user can read the program from
  * the process's memory, which a kernel prevents only on its own file systems.
  */
@@ -70,7 +95,7 @@ static int open_to_execute(int fd)
 	if (syscall(SYS_faccessat2, fd, "", R_OK | X_OK, AT_EMPTY_PATH | AT_EACCESS) < 0)
 		return -errno;
 	credentials_raise();
-	return reopen_fd(fd, O_RDONLY | O_NOCTTY);
+	return open_past_lease(fd, O_RDONLY | O_NOCTTY);
 }
 
 static int check_not_running(const struct request *rq, int fd, int flags)
@@ -195,7 +220,7 @@ int op_open(struct request *rq, struct reply *rp)
 		return r;
 	if (flags & O_TRUNC)
 		mutation_begin_inode(&m, rq, node.fd);
-	fd = rq->h.a & FMODE_EXEC ? open_to_execute(node.fd) : reopen_fd(node.fd, flags);
+	fd = rq->h.a & FMODE_EXEC ? open_to_execute(node.fd) : open_past_lease(node.fd, flags);
 	if (fd < 0)
 		return fd;
 	if ((flags & (O_ACCMODE | O_TRUNC)) == O_RDONLY)
@@ -286,7 +311,7 @@ static int open_existing(struct creation *c, int dir, const char *name)
 	c->existed = true;
 	c->has_local_writers = check_local_writers(c->rq, fd, c->flags);
 	r = request_become(c->rq);
-	return r < 0 ? r : reopen_fd(fd, c->flags);
+	return r < 0 ? r : open_past_lease(fd, c->flags);
 }
 
 /*
