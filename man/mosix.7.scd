@@ -205,7 +205,7 @@ also to the log.
    new mount, the job does not get it before home mounts or unmounts something else. Away, the job
    misses later mounts and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
    Until its next move, it can load libraries and follow links on a new mount or automount despite
-   *noexec* and *nosymfollow*.
+   *noexec* and *nosymfollow*; and a new mount below one with these flags has them too.
 |  Watches files with *inotify*(7)
 :  It gets events on every node. But away, it gets no event for opening or reading, and none at all
    unless home has the file on ext4, xfs, btrfs, f2fs or tmpfs; *mosix-run* warns of that. A new name

@@ -123,29 +123,17 @@ static uint64_t wanted_flags(const Mosix__MountRules *rules, const struct mounti
 	return rule ? flags_of_rule(rule) : 0;
 }
 
-/* The same away from home, where @m must not restrict a mount below it that has no bind. */
-static uint64_t wanted_away(const Mosix__MountRules *rules, const struct mount_table *job,
-			    const struct mountinfo *m)
-{
-	uint64_t flags = wanted_flags(rules, m);
-
-	for (size_t i = 0; flags && rules && i < rules->n_list; i++) {
-		const Mosix__MountRule *rule = rules->list[i];
-
-		if (path_is_within(rule->point, m->point) && strcmp(rule->point, m->point) != 0 &&
-		    mount_table_holder(job, rule->point) == m)
-			flags &= flags_of_rule(rule);
-	}
-	return flags;
-}
-
-/* A mount without flags needs a bind only so that the mount above it can keep its own. */
-static bool needs_bind(const struct mount_table *job, const Mosix__MountRule *rule)
+/* A mount without flags needs a bind only so that it does not get those of the mount above it. */
+static bool needs_bind(const Mosix__MountRules *rules, const struct mount_table *job,
+		       const Mosix__MountRule *rule)
 {
 	const struct mountinfo *m = mount_table_holder(job, rule->point);
+	const Mosix__MountRule *above;
 
-	return m && !rule->automounter && strcmp(m->point, rule->point) != 0 &&
-	       (flags_of_rule(rule) || m->shared || flags_of_mount(m) & MOUNT_ATTR_NOEXEC);
+	if (!m || rule->automounter || !strcmp(m->point, rule->point))
+		return false;
+	above = find_rule(rules, m->point);
+	return flags_of_rule(rule) || m->shared || (above && flags_of_rule(above));
 }
 
 unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
@@ -154,9 +142,9 @@ unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
 	unsigned int found = 0;
 
 	for (size_t i = 0; rules && i < rules->n_list; i++)
-		found |= needs_bind(job, rules->list[i]) ? LATER_MOUNTS_UNBOUND : 0;
+		found |= needs_bind(rules, job, rules->list[i]) ? LATER_MOUNTS_UNBOUND : 0;
 	for (const struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
-		found |= wanted_away(rules, job, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
+		found |= wanted_flags(rules, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
 		found |= m->shared && !find_rule(rules, m->point) ? LATER_MOUNTS_STALE : 0;
 	}
 	return found;
@@ -294,9 +282,7 @@ static void remove_mount(const struct update *u, const struct mountinfo *m)
 /* Changes the mount in place, so that the flags also reach what the job has open there. */
 static void adjust_flags(const struct update *u, const struct mountinfo *m)
 {
-	const uint64_t have = flags_of_mount(m);
-	const uint64_t want = u->job->away_from ? wanted_away(u->rules, &u->of_job, m)
-						: wanted_flags(u->rules, m);
+	const uint64_t want = wanted_flags(u->rules, m), have = flags_of_mount(m);
 	struct mount_attr set = {.attr_set = want & ~have}, clear = {.attr_clr = have & ~want};
 	_cleanup_fd_ int fd = want == have ? -1 : open_in(u->job->ns, m->point);
 
@@ -344,7 +330,7 @@ static int update_away(struct update *u)
 	/* A rename() or link() fails with EXDEV if only one of its paths has met the bind. */
 	for (size_t i = 0; r == 0 && !u->job->has_files && u->rules && i < u->rules->n_list; i++) {
 		const Mosix__MountRule *rule = u->rules->list[i];
-		const int added = needs_bind(&u->of_job, rule) ? add_bind(u, rule) : 0;
+		const int added = needs_bind(u->rules, &u->of_job, rule) ? add_bind(u, rule) : 0;
 
 		if (added > 0)
 			r = read_job(u);

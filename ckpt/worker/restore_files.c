@@ -210,7 +210,7 @@ static bool has_later_rule(const struct destination *d, const Mosix__MountRules 
 
 		if (m && !strcmp(m->mountpoint, rule->point))
 			continue;
-		if (rule->no_exec || rule->no_symlinks || (m && m->no_exec))
+		if (rule->no_exec || rule->no_symlinks || (m && (m->no_exec || m->no_symlinks)))
 			return true;
 	}
 	return false;

@@ -166,25 +166,25 @@ no_bind_under_job() {
 }
 try "a mount that comes while the job is away refuses programs and breaks no link(); a move brings its flags" no_bind_under_job
 
-free_below_strict() { # NODE
+free_below_strict() { # OPTIONS ALLOWED
 	local n
-	restricted outer noexec,nosymfollow
-	shell_start "below-$1" -n "$1"
+	restricted outer "$1"
+	shell_start "below-${1%,*}" -n n1
 	restricted outer/free exec
+	lab sh n1 sh -ec "cd $top/outer; mkdir -pm 700 closed; mkdir closed/mount; mount -t tmpfs tmpfs closed/mount"
 	wait_for 10 job_says "$(tries $top/outer/free)" "map load run follow"
 	in_job "cp /bin/sleep $top/outer/free; $top/outer/free/sleep 1000 & sleeper=\$!"
 	wait_for 10 job_says 'cat /proc/$sleeper/comm' sleep
-	for n in n1 n2; do
-		[ "$n$1" = n1n1 ] || job_move "below-$1" $n
-		wait_for 10 job_says "$(tries $top/outer/free)" "map load run follow"
-		assert_match "$(in_job "$(tries $top/outer)")" '^map( follow)?$'
+	for n in n2 n1 n2; do
+		job_move "$shell" $n
+		assert_eq "$(in_job "$(tries $top/outer/free); $(tries $top/outer)")" $'map load run follow\n'"$2"
 	done
 	in_job 'kill $sleeper'
 	shell_end
 	lab sh n1 umount -l $top/outer
 }
-try "a later mount does not get the flags of the mount above it" free_below_strict n2
-! campaign || try "nor if it comes while the job is at home" free_below_strict n1
+try "a later mount and the mount above it each keep their own flags in a move" free_below_strict noexec,nosymfollow map
+! campaign || try "also with nosymfollow alone" free_below_strict nosymfollow "map load run"
 
 # The mount of a sealed tree has no opens, so home cannot refuse the program.
 sealed_restrictions() {
