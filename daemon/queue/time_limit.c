@@ -53,7 +53,7 @@ void time_limit_tick(struct mosixd *d)
 		const Mosix__QueueOptions *q = j->spec->queue;
 
 		next = j->hh.next;
-		if (j->spec->time_limit && !(q && q->leader))
+		if (j->spec->time_limit && !(q && (q->leader || q->is_ending)))
 			count_time(j, now);
 		if (q && q->kill_at && (uint64_t)time(NULL) >= q->kill_at && !job_has_ended(j))
 			(void)job_signal(j, SIGKILL, NULL);
