@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records of the copies that this home has given up on a silent node. Such a node may return with
- * changes that it could not send, when the job or its user has long gone on without them. mosixd
- * writes the records, and mosix-mfsd refuses those changes.
+ * Records of the copies that this home has given up or killed on a silent node. Such a node may
+ * return with changes that it could not send, when the job or its user has long gone on without
+ * them. mosixd writes the records, and mosix-mfsd refuses those changes.
  *
  * A record is a symbolic link below /run/mosix, so it outlives both processes. @seq is the number
  * of the job at this home.

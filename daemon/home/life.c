@@ -55,6 +55,7 @@ static void catch_up(struct job *j)
 static void record_kill(struct job *j, const char *why)
 {
 	log_info("Job %s is killed: %s", jobid_str(j->id).s, why);
+	job_refuse_late_changes(j);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot record that it was killed", jobid_str(j->id).s);
 }
@@ -222,7 +223,7 @@ void job_kill(struct job *j, const char *why)
 	JOB_STEP(j, KILL, .text = why);
 }
 
-static void refuse_late_changes(const struct job *j)
+void job_refuse_late_changes(const struct job *j)
 {
 	const uint32_t node = j->search ? job_search_record(j)->node : j->copy.node;
 	const struct node *n = nodes_find(j->d, node);
@@ -255,8 +256,9 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		ev.kind = LIFE_ON_EXITED;
 	else if (m && m->never_ran)
 		job_note_never_ran(j, NEVER_RAN_FOR_NODE);
-	if (!m)
-		refuse_late_changes(j);
+	/* A search takes the copy back if it finds it before the recovery has begun. */
+	if (!m && !(j->search && j->spec->recover && !j->life.is_killed))
+		job_refuse_late_changes(j);
 	job_step(j, ev);
 }
 

@@ -90,7 +90,8 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 			node_title(d, from), jobid_str(h->job).s, h->gen);
 	switch (v) {
 	case RECONCILE_KEEP:
-		lost_copy_remove(from, jobid_seq(h->job));
+		if (j && !j->life.is_killed)
+			lost_copy_remove(from, jobid_seq(h->job));
 		if (j)
 			resume_job(j, from, h);
 		return 0;

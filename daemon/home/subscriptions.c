@@ -14,6 +14,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/kill_routing.h"
+#include "daemon/home/life.h"
 #include "daemon/home/reconcile.h"
 #include "daemon/home/reports.h"
 #include "daemon/home/saved/checkpoint_recover.h"
@@ -40,6 +41,8 @@ static void jobs_node_down(struct node *n)
 	HASH_ITER (hh, n->d->jobs->table, j, tmp) {
 		if (j->copy.node != n->number)
 			continue;
+		if (j->life.is_killed && !job_has_ended(j))
+			job_refuse_late_changes(j);
 		job_link_down(j);
 		checkpoint_fail(j, "The link to its node broke");
 		recovery_on_link_down(j);

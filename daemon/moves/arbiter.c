@@ -428,9 +428,9 @@ static int arbiter_start(struct job *j, struct node *target, const struct reques
 	int r;
 
 	/* Give that node the time to send the late changes of the job's lost copy. */
-	if (who->by_daemon && clock_ms() < target->alive_since_ms + RETURN_MS &&
+	if ((!target->alive_since_ms || clock_ms() < target->alive_since_ms + RETURN_MS) &&
 	    lost_copy_exists(target->number, jobid_seq(j->id)))
-		return err_set(e, -EAGAIN, "%s has only just returned",
+		return err_set(e, -EAGAIN, "%s has only just returned; try again in a few seconds",
 			       node_title(j->d, target->number));
 	lost_copy_remove(target->number, jobid_seq(j->id));
 	r = jobs_next_move(j->d, &ref.move);

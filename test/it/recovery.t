@@ -165,12 +165,37 @@ late_changes() {
 	wait_for 30 has_no_guest n2
 	wait_for 30 no_link_down
 	assert_eq "$(here mosix-run -n n2 cat log result draft | xargs)" "first first draft"
-	here mosixctl migrate "$job" n2
+	wait_for 30 here mosixctl migrate "$job" n2
 	here mosixctl kill -USR2 "$job"
 	here mosixctl wait "$job"
 	assert_eq "$(here cat log result draft | xargs)" "first last first draft"
 }
 try "the copy on a node that was cut off changes no file when that node returns" late_changes
+
+# Home kills the job long before it would give the node up.
+killed_while_cut() {
+	local deputy losses
+	wait_for 30 no_link_down
+	new_directory
+	set_grace 30
+	trap 'set_grace 1' EXIT
+	here sh -c 'echo first >result; echo $$ >deputy; exec mosix-run -n n2 python3 -c "$0"' 'import os, signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+result = os.open("result", os.O_WRONLY); open("ready", "w").close()
+signal.sigwait([signal.SIGUSR1]); os.ftruncate(result, 0)' &
+	wait_for 10 here test -e ready
+	deputy=$(here cat deputy)
+	losses=$(log_count n1 'Link to n2.*silent')
+	lab net n2 cut
+	lab sh n2 pkill -USR1 -u alice -x python3
+	lab sh n1 kill -KILL "$deputy"
+	wait_for 30 log_has n1 'Link to n2.*silent' "$losses"
+	lab net n2 heal
+	wait_for 30 has_no_guest n2
+	wait_for 30 no_link_down
+	assert_eq "$(here mosix-run -n n2 cat result)" first
+}
+try "nor does a copy whose mosix-run was killed meanwhile" killed_while_cut
 
 campaign || exit 0
 
@@ -186,6 +211,28 @@ dies_while_moving() {
 try "a job is recovered when its node is cut off" recovered "lab net n2 cut" "lab net n2 heal"
 try "a job is recovered when its node dies during a move" recovered dies_while_moving "lab start n2"
 try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
+
+# The job may run only on n2, so its recovery waits, and home finds the old copy first.
+found_again() {
+	wait_for 30 no_link_down
+	new_directory
+	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+result = os.open("result", os.O_WRONLY | os.O_CREAT | os.O_SYNC); open("ready", "w").close()
+signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
+	wait_for 10 here test -e ready
+	here mosixctl checkpoint "$job" saved
+	lab sh n1 sync
+	lab kill n1
+	lab net n2 cut
+	lab sh n2 pkill -USR1 -u alice -x python3
+	lab start n1
+	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
+	lab net n2 heal
+	here mosixctl wait "$job"
+	assert_eq "$(here cat result)" "done"
+}
+try "a copy that a rebooted home finds late can still write" found_again
 
 signal_before_checkpoint() {
 	wait_for 30 no_link_down
