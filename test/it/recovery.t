@@ -210,6 +210,27 @@ dies_while_moving() {
 }
 try "a job is recovered when its node is cut off" recovered "lab net n2 cut" "lab net n2 heal"
 try "a job is recovered when its node dies during a move" recovered dies_while_moving "lab start n2"
+
+# The restore sends home a list of the files that the job has closed, which the crash drops.
+server_crashes() {
+	wait_for 30 no_link_down
+	new_directory
+	job=$(here mosix-run -d -n n2 --recover --checkpoint-every 1h --checkpoint-file saved \
+		sh -c 'until [ -e go ]; do echo line >>log; sleep 0.1; done')
+	wait_for 10 here test -e log
+	here mosixctl checkpoint "$job" saved
+	here mosixctl checkpoint "$job" saved
+	test_number recovery/node 3 n1
+	trap 'test_number recovery/node 0 n1' EXIT
+	test_number witness/restore pause n1
+	lose_guests n2
+	wait_for 30 lab sh n1 test -e /run/mosix-fail/witness.restore.reached
+	lab sh n1 sh -c 'kill -KILL $(pgrep -x mosix-mfsd); rm /run/mosix-fail/witness.restore*'
+	wait_for 30 log_has n1 "Job $job goes back to its last checkpoint: home has lost the list"
+	here touch go
+	here mosixctl wait "$job"
+}
+try "a job is recovered although home's file server crashes meanwhile" server_crashes
 try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
 
 # The job may run only on n2, so its recovery waits, and home finds the old copy first.

@@ -254,6 +254,9 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 			job_end(j, NULL, m->text);
 			j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 			job_send_kill(j);
+		} else if (m->text && strstr(m->text, "try again") && may_recover(j)) {
+			job_end(j, NULL, m->text); /* this counts as a try */
+			job_send_kill(j);
 		} else {
 			recovery_failed(j, m->text);
 		}

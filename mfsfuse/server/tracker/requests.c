@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "mfsfuse/server/base/credentials.h"
@@ -82,8 +83,10 @@ static int serve_restore(struct watch *w, const struct request *peer,
 	};
 	const bool acts = !is_preview && !plan.original_runs;
 	struct err e;
-	int r = lists_take(m, &plan.further);
+	int r;
 
+	FAIL_POINT("witness/restore");
+	r = lists_take(m, &plan.further);
 	if (r < 0)
 		err_set(&e, r, "home has lost the list of the job's files; try again");
 	else if (plan_make(&plan) < 0 || other_files_add(&plan) < 0)
