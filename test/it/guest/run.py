@@ -130,7 +130,7 @@ def identity(w):
     text = g.deputy.output[OUT].decode()
     assert "NoNewPrivs:\t1" in text and "Seccomp:\t2" in text, text
     assert "SigIgn:\t0000000000000001" in text and "SigBlk:\t0000000000000000" in text, text
-    assert "\n0\n1\n2\n3\n1000\nmosix.state" in text, text
+    assert "\n0\n1\n2\n3\n1000\nmosix\nmosix.state" in text, text
     assert b"ot permitted" in g.deputy.output[ERR] or m.status, (m, g.deputy.output[ERR])
 
 
