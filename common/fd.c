@@ -225,8 +225,7 @@ int file_write_at(int dirfd, const char *path, const char *text)
 	return (size_t)n == len ? 0 : -EIO;
 }
 
-/* Syncs the directory that contains @path, so that a rename survives a power cut. */
-static int sync_parent(int dirfd, const char *path)
+int sync_parent(int dirfd, const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	_cleanup_free_ char *dir = NULL;

@@ -60,6 +60,8 @@ int file_read_number(int dirfd, const char *path, int base, uint64_t *ret);
 /* Writes @text to an existing file with a single write(), as cgroupfs and procfs require. */
 int file_write_at(int dirfd, const char *path, const char *text);
 
+/* Syncs the directory that contains @path, so that a rename or removal survives a power cut. */
+int sync_parent(int dirfd, const char *path);
 /* Replaces a file atomically and durably, through a temporary file. The new file gets @mode. */
 int file_replace_at(int dirfd, const char *path, const void *data, size_t len, mode_t mode);
 /* Like file_replace_at(), but returns -EEXIST if the file exists. */

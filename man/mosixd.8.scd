@@ -195,6 +195,10 @@ _/var/lib/mosix/node_
 _/var/lib/mosix/nodes_
 	The nodes that are or were in the map, so that removed ones stay out.
 
+_/var/lib/mosix/lost-copies/_
+	The jobs that this home has given up or killed on a silent node. If that node returns, home
+	refuses the changes to files that it still holds for them.
+
 _/var/lib/mosix/trails/_
 	Which files saved jobs have written since their checkpoints. Without it, a restore cuts
 	nothing. The oldest entries go when it exceeds 256 MiB.

@@ -9,9 +9,10 @@
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
 
-#define TOP "/run/mosix/lost-copies"
+#define TOP CONF_STATE "/lost-copies"
 
 struct path {
 	char s[sizeof(TOP) + 24];
@@ -49,7 +50,11 @@ bool lost_copy_exists(uint32_t node, uint32_t seq)
 
 void lost_copy_remove(uint32_t node, uint32_t seq)
 {
-	(void)unlink(record_of(node, seq).s);
+	const struct path record = record_of(node, seq);
+
+	/* A record that came back after a power cut would shut out the job's next copy. */
+	if (unlink(record.s) == 0)
+		(void)sync_parent(AT_FDCWD, record.s);
 }
 
 void lost_copies_forget(uint32_t node)

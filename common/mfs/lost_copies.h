@@ -4,8 +4,8 @@
  * return with changes that it could not send, when the job or its user has long gone on without
  * them. mosixd writes the records, and mosix-mfsd refuses those changes.
  *
- * A record is a symbolic link below /run/mosix, so it outlives both processes. @seq is the number
- * of the job at this home.
+ * A record is a symbolic link on disk, so it outlives both processes and a reboot. @seq is the
+ * number of the job at this home.
  */
 #ifndef MOSIX_COMMON_MFS_LOST_COPIES_H
 #define MOSIX_COMMON_MFS_LOST_COPIES_H

@@ -138,7 +138,7 @@ shared_directory() {
 try "another user's files in a shared directory stop neither checkpoints nor recovery" shared_directory
 
 # Only the copy on n2 gets SIGUSR1, and its changes then wait for the link.
-late_changes() {
+recover_from_late_changes() {
 	wait_for 30 no_link_down
 	new_directory
 	here sh -c 'echo first | tee log result >/dev/null; echo draft >draft; cat >job.py' <<-'PY'
@@ -161,6 +161,10 @@ late_changes() {
 	lab sh n2 pkill -USR1 -u alice -f job.py
 	wait_for 60 is_recovered
 	wait_for 30 here mosixctl checkpoint "$job" saved
+}
+
+late_changes() {
+	recover_from_late_changes
 	lab net n2 heal
 	wait_for 30 has_no_guest n2
 	wait_for 30 no_link_down
@@ -254,6 +258,19 @@ signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
 	assert_eq "$(here cat result)" "done"
 }
 try "a copy that a rebooted home finds late can still write" found_again
+
+late_changes_after_reboot() {
+	recover_from_late_changes
+	here mosixctl kill -USR2 "$job"
+	here mosixctl wait "$job"
+	lab sh n1 sync
+	power_cut_at_home
+	lab net n2 heal
+	wait_for 30 has_no_guest n2
+	wait_for 30 no_link_down
+	assert_eq "$(here mosix-run -n n2 cat log result draft | xargs)" "first last first draft"
+}
+try "one that home has given up changes no file, even after a reboot of home" late_changes_after_reboot
 
 signal_before_checkpoint() {
 	wait_for 30 no_link_down
