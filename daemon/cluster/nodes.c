@@ -383,7 +383,8 @@ int node_send_raw(struct mosixd *d, uint32_t number, uint16_t type, const void *
 	link_mark_used(n);
 	if (!n->peer)
 		return link_queue(n, type, body, len);
-	return conn_send_raw(peer_conn(n->peer), type, body, len);
+	/* Every error ends the link, and the log gets the reason. */
+	return conn_send_raw(peer_conn(n->peer), type, body, len) < 0 ? -ENOTCONN : 0;
 }
 
 int node_send(struct mosixd *d, uint32_t number, uint16_t type, const ProtobufCMessage *m)
