@@ -199,8 +199,8 @@ The link is cut, or the client is frozen
 	waiting and see the file without those writes. If one of them writes the file, its data
 	stay: the late writes and all further ones of that open file fail with "Connection timed
 	out", unless they append. If a job has just opened a new file of its own with O_TRUNC, that
-	arrives late too. Once a home has given a job up as lost, it refuses all that was still on
-	its way from that job.
+	arrives late too. Once a home has given a job up as lost, or has killed it while its node had
+	no link, it refuses all that was still on its way from that job.
 
 The client crashes or loses power
 	Up to 8 MiB of the last writes to files that were still open may be lost. Files that were

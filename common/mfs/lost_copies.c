@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -57,12 +58,16 @@ void lost_copy_remove(uint32_t node, uint32_t seq)
 		(void)sync_parent(AT_FDCWD, record.s);
 }
 
-void lost_copies_forget(uint32_t node)
+void lost_copies_forget(uint32_t node, int64_t age_ms)
 {
+	const time_t before = time(NULL) - age_ms / 1000;
 	_cleanup_dir_ DIR *dir = NULL;
+	struct stat st;
 
 	if (fd_opendir(AT_FDCWD, directory_of(node).s, &dir) < 0)
 		return;
 	for (const struct dirent *e; (e = readdir(dir));)
-		(void)unlinkat(dirfd(dir), e->d_name, 0);
+		if (fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    st.st_mtime < before)
+			(void)unlinkat(dirfd(dir), e->d_name, 0);
 }

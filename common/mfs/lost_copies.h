@@ -18,6 +18,7 @@ int lost_copy_add(uint32_t node, uint32_t seq);
 bool lost_copy_exists(uint32_t node, uint32_t seq);
 /* A change does not name its copy, so call this before the job runs on that node again. */
 void lost_copy_remove(uint32_t node, uint32_t seq);
-void lost_copies_forget(uint32_t node);
+/* Removes the records of that node that are older than @age_ms. */
+void lost_copies_forget(uint32_t node, int64_t age_ms);
 
 #endif

@@ -15,7 +15,7 @@
 /* Two nodes may notice the same failure this far apart. */
 #define MARGIN_MS TEST_NUMBER("dead-nodes/margin-ms", 10000)
 /* A node that has been back for so long has nothing left of its former copies. */
-#define SETTLED_MS 600000
+#define SETTLED_MS TEST_NUMBER("dead-nodes/settled-ms", 600000)
 
 bool node_is_lost(const struct node *n)
 {
@@ -33,8 +33,9 @@ static void track_node(struct node *n, int64_t now)
 		n->reported_lost = false;
 		return;
 	}
+	/* A job that was killed in the first seconds of this outage has its record already. */
 	if (n->alive_since_ms && now - n->alive_since_ms >= SETTLED_MS)
-		lost_copies_forget(n->number);
+		lost_copies_forget(n->number, SETTLED_MS);
 	n->alive_since_ms = 0;
 	if (!n->lost_since_ms)
 		n->lost_since_ms = now;

@@ -177,7 +177,7 @@ late_changes() {
 try "the copy on a node that was cut off changes no file when that node returns" late_changes
 
 # Home kills the job long before it would give the node up.
-killed_while_cut() {
+killed_while_cut() { # [CONDITION]: what to wait for before the link returns
 	local deputy losses
 	wait_for 30 no_link_down
 	new_directory
@@ -194,6 +194,7 @@ signal.sigwait([signal.SIGUSR1]); os.ftruncate(result, 0)' &
 	lab sh n2 pkill -USR1 -u alice -x python3
 	lab sh n1 kill -KILL "$deputy"
 	wait_for 30 log_has n1 'Link to n2.*silent' "$losses"
+	wait_for 30 "${1:-true}"
 	lab net n2 heal
 	wait_for 30 has_no_guest n2
 	wait_for 30 no_link_down
@@ -202,6 +203,17 @@ signal.sigwait([signal.SIGUSR1]); os.ftruncate(result, 0)' &
 try "nor does a copy whose mosix-run was killed meanwhile" killed_while_cut
 
 campaign || exit 0
+
+# When a node fails that has been up for long, home forgets its old lost copies.
+has_forgotten() { fails lab sh n1 test -L /var/lib/mosix/lost-copies/2/0; }
+killed_on_settled_node() {
+	test_number dead-nodes/settled-ms 15000 n1
+	lab sh n1 sh -c 'cd /var/lib/mosix/lost-copies/2 && ln -s lost 0'
+	nap 16 # no command shows that the node counts as settled
+	killed_while_cut has_forgotten
+}
+try "nor does such a copy on a node that had been up for long" killed_on_settled_node
+test_number dead-nodes/settled-ms 600000 n1
 
 power_cut_at_home() { lab kill n1 && lab start n1; }
 dies_while_moving() {
@@ -238,7 +250,7 @@ try "a job is recovered although home's file server crashes meanwhile" server_cr
 try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
 
 # The job may run only on n2, so its recovery waits, and home finds the old copy first.
-found_again() {
+start_writer_on_n2() {
 	wait_for 30 no_link_down
 	new_directory
 	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
@@ -247,6 +259,13 @@ result = os.open("result", os.O_WRONLY | os.O_CREAT | os.O_SYNC); open("ready", 
 signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
 	wait_for 10 here test -e ready
 	here mosixctl checkpoint "$job" saved
+}
+has_written() {
+	here mosixctl wait "$job"
+	assert_eq "$(here cat result)" "done"
+}
+found_again() {
+	start_writer_on_n2
 	lab sh n1 sync
 	lab kill n1
 	lab net n2 cut
@@ -254,10 +273,20 @@ signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
 	lab start n1
 	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
 	lab net n2 heal
-	here mosixctl wait "$job"
-	assert_eq "$(here cat result)" "done"
+	has_written
 }
 try "a copy that a rebooted home finds late can still write" found_again
+
+taken_back() {
+	start_writer_on_n2
+	lab net n2 cut
+	lab sh n2 pkill -USR1 -u alice -x python3
+	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
+	lab sh n1 systemctl restart mosixd
+	lab net n2 heal
+	has_written
+}
+try "so can one whose recovery still waited when home's mosixd restarted" taken_back
 
 late_changes_after_reboot() {
 	recover_from_late_changes

@@ -421,8 +421,7 @@ void recovery_record(struct job *j, const struct node *n)
 
 	if (!j->checkpoints.lost_on)
 		j->checkpoints.lost_on = j->search ? job_search_record(j)->node : j->copy.node;
-	if (j->search)
-		job_refuse_late_changes(j);
+	job_refuse_late_changes(j);
 	job_search_end(j);
 	j->copy = (struct handover_job){
 		.job = j->id, .gen = gen + GENERATION_LEAP, .node = n->number};
