@@ -46,7 +46,8 @@ step() {
 
 where() { assert_eq "$(job_field "$1" node)" "$2" node; }
 is_back() { lab sh -u alice n1 mosix-run -n "$1" true; }
-daemons() { lab sh "$1" pidof mosixd mosix-mfs mosix-mfsd; }
+# The oldest process of each name, because a daemon's child bears that name for a moment.
+daemons() { lab sh "$1" sh -ec 'pgrep -ox mosixd; pgrep -ox mosix-mfs; pgrep -ox mosix-mfsd'; }
 
 count_up='sh -c "i=0; while [ ! -e stop ]; do echo \$i; i=\$((i+1)); sleep 0.1; done; exit 7"'
 
