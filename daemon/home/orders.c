@@ -8,6 +8,7 @@
 #include "ckpt/process/family_helpers.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
@@ -16,6 +17,7 @@
 #include "job/watcher/deputy_call.h"
 
 #define LATE_STOP_MS 3000 /* after the copy has the SIGCONT */
+#define FORWARDS_STOPS TEST_NUMBER("deputy/forwards-stops", 1)
 
 static void send_ref(struct mosixd *d, uint32_t node, uint16_t type, uint64_t job, uint32_t gen)
 {
@@ -132,7 +134,7 @@ void job_forward_deputy_stop(struct job *j)
 
 	if (j->signals.count && clock_ms() < j->signals.late_stop_ms)
 		j->signals.late_stop_ms = clock_ms() + LATE_STOP_MS;
-	if (!job_is_under_way(j) || !job_has_stopped_deputy(j))
+	if (!job_is_under_way(j) || !job_has_stopped_deputy(j) || !FORWARDS_STOPS)
 		return;
 	if (wake_if_killed(j) || wake_if_continued(j) || job_is_frozen(j, LIFE_STOPPED))
 		return;

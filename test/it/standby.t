@@ -89,8 +89,10 @@ try "or during the dump" pulled n2 ckpt.seized n2
 try "or after its vote" pulled n1 ckpt.restored n2
 try "or if the guest at home is killed after the commit" pulled n1 daemon.move.commit-persisted n1
 
-# The stopped mosix-run keeps the job in its kill().
+# The stopped mosix-run keeps the job in its kill(). Home must not stop the job before it gets there.
 signals_once() {
+	test_number deputy/forwards-stops 0 n1
+	trap 'test_number deputy/forwards-stops 1 n1' EXIT
 	gives 1 kill_guest n2 <<-'SH'
 		python3 -c 'import signal
 		signal.pthread_sigmask(signal.SIG_BLOCK, [40, 41]); open("counting", "w"); n = 0
