@@ -322,12 +322,14 @@ file_size() {
 }
 step "a checkpoint obeys the job's limit on the size of files" file_size
 
-# Together they exceed what a link can queue.
+# Together they exceed what a link can queue. They begin at once, or a busy machine would be slower than the link.
 many_starts() {
 	program alice many.py <<-'PY'
 		import subprocess
-		command = ["mosix-run", "-n", "n2", "true"] + ["m" * 100000] * 15
-		print(sum(p.wait() == 0 for p in [subprocess.Popen(command) for _ in range(60)]))
+		command = ["sh", "-c", 'read _; exec mosix-run -n n2 true "$@"', "sh"] + ["m" * 100000] * 15
+		starts = [subprocess.Popen(command, stdin=subprocess.PIPE) for _ in range(60)]
+		for p in starts: p.stdin.close()
+		print(sum(p.wait() == 0 for p in starts))
 	PY
 	lab net n2 rate 40mbit
 	alice 'python3 many.py' >"$test_tmp/started" 2>"$test_tmp/errors" &
