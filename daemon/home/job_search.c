@@ -287,6 +287,13 @@ void job_search_begin(struct job *j)
 		 node_title(j->d, j->copy.node));
 }
 
+void job_search_trust_record(struct job *j)
+{
+	j->copy = j->search->record;
+	job_search_end(j);
+	JOB_STEP(j, FOUND);
+}
+
 const struct handover_job *job_search_record(const struct job *j)
 {
 	return &j->search->record;

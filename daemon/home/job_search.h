@@ -23,6 +23,8 @@ void jobs_search_tick(struct mosixd *d);
 /* Forgets the copies that a node has reported: without a link it may have died. */
 void jobs_search_node_down(const struct node *n);
 void job_search_end(struct job *j);
+/* Ends the search with the copy that the record on disk names. */
+void job_search_trust_record(struct job *j);
 void jobs_search_free(struct mosixd *d);
 
 #endif

@@ -234,14 +234,6 @@ void job_refuse_late_changes(const struct job *j)
 			 node_title(j->d, node), strerror(-r));
 }
 
-static bool recovers_if_lost(const struct job *j)
-{
-	struct life next = j->life;
-
-	(void)life_step(&next, LIFE_ON_LOST, facts_of(j));
-	return !j->spec->parent && life_has(&next, LIFE_AWAITS_RECOVERY);
-}
-
 void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
 	_cleanup_(msg_freep) Mosix__Parking *parking =
@@ -264,8 +256,8 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		ev.kind = LIFE_ON_EXITED;
 	else if (m && m->never_ran)
 		job_note_never_ran(j, NEVER_RAN_FOR_NODE);
-	/* Until its recovery begins, a search or the next mosixd may take the copy back. */
-	if (!m && !recovers_if_lost(j))
+	/* A search takes the copy back if it finds it before the recovery has begun. */
+	if (!m && !(j->search && j->spec->recover && !j->life.is_killed))
 		job_refuse_late_changes(j);
 	job_step(j, ev);
 }

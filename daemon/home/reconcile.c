@@ -90,7 +90,7 @@ int job_reconcile_copy(struct mosixd *d, uint32_t from, Mosix__GuestHello *h)
 			node_title(d, from), jobid_str(h->job).s, h->gen);
 	switch (v) {
 	case RECONCILE_KEEP:
-		if (j && !j->life.is_killed)
+		if (j && !j->life.is_killed && !job_awaits_recovery(j))
 			lost_copy_remove(from, jobid_seq(h->job));
 		if (j)
 			resume_job(j, from, h);

@@ -140,6 +140,8 @@ void jobs_recover(struct mosixd *d)
 
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		resume_after_restart(j);
+	HASH_ITER (hh, d->jobs->table, j, tmp)
+		recovery_resume(j);
 }
 
 void jobs_free(struct mosixd *d)

@@ -250,7 +250,7 @@ try "a job is recovered although home's file server crashes meanwhile" server_cr
 try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
 
 # The job may run only on n2, so its recovery waits, and home finds the old copy first.
-start_writer_on_n2() {
+found_again() {
 	wait_for 30 no_link_down
 	new_directory
 	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
@@ -259,13 +259,6 @@ result = os.open("result", os.O_WRONLY | os.O_CREAT | os.O_SYNC); open("ready", 
 signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
 	wait_for 10 here test -e ready
 	here mosixctl checkpoint "$job" saved
-}
-has_written() {
-	here mosixctl wait "$job"
-	assert_eq "$(here cat result)" "done"
-}
-found_again() {
-	start_writer_on_n2
 	lab sh n1 sync
 	lab kill n1
 	lab net n2 cut
@@ -273,20 +266,34 @@ found_again() {
 	lab start n1
 	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
 	lab net n2 heal
-	has_written
+	here mosixctl wait "$job"
+	assert_eq "$(here cat result)" "done"
 }
 try "a copy that a rebooted home finds late can still write" found_again
 
-taken_back() {
-	start_writer_on_n2
+given_up_while_waiting() { # COMMAND...: what happens before the link returns
+	wait_for 30 no_link_down
+	new_directory
+	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
+signals = [signal.SIGUSR1, signal.SIGUSR2]
+signal.pthread_sigmask(signal.SIG_BLOCK, signals); open("draft", "w").close()
+while signal.sigwait(signals) == signal.SIGUSR1: os.unlink("draft")')
+	wait_for 10 here test -e draft
+	here mosixctl checkpoint "$job" saved
 	lab net n2 cut
 	lab sh n2 pkill -USR1 -u alice -x python3
 	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
-	lab sh n1 systemctl restart mosixd
+	lab sh n1 sync
+	"$@"
 	lab net n2 heal
-	has_written
+	wait_for 60 is_recovered
+	here mosixctl kill -USR2 "$job"
+	here mosixctl wait "$job"
+	here test -e draft
 }
-try "so can one whose recovery still waited when home's mosixd restarted" taken_back
+try "a copy that is given up changes no file while its recovery waits" given_up_while_waiting true
+try "... and a new mosixd does not take it back" given_up_while_waiting lab sh n1 systemctl restart mosixd
+try "... nor does a rebooted home" given_up_while_waiting power_cut_at_home
 
 late_changes_after_reboot() {
 	recover_from_late_changes

@@ -17,6 +17,7 @@
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_copies.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
@@ -157,6 +158,22 @@ void recovery_plan_for_child(struct job *j, const struct job_event *ev)
 static bool may_recover(const struct job *j)
 {
 	return j->spec->recover && !j->life.is_killed;
+}
+
+void recovery_resume(struct job *j)
+{
+	const enum life_state state = j->life.state;
+	char text[ERR_MAX];
+
+	if (j->spec->parent || !may_recover(j) ||
+	    (state != LIFE_RUNNING && state != LIFE_MOVING && state != LIFE_SOUGHT) ||
+	    !lost_copy_exists(j->copy.node, jobid_seq(j->id)))
+		return;
+	if (j->search)
+		job_search_trust_record(j);
+	snprintf(text, sizeof(text), "%s, where it ran, was given up",
+		 node_title(j->d, j->copy.node));
+	job_end(j, NULL, text);
 }
 
 static void recovery_failed(struct job *j, const char *why)
@@ -421,7 +438,8 @@ void recovery_record(struct job *j, const struct node *n)
 
 	if (!j->checkpoints.lost_on)
 		j->checkpoints.lost_on = j->search ? job_search_record(j)->node : j->copy.node;
-	job_refuse_late_changes(j);
+	if (j->search)
+		job_refuse_late_changes(j);
 	job_search_end(j);
 	j->copy = (struct handover_job){
 		.job = j->id, .gen = gen + GENERATION_LEAP, .node = n->number};

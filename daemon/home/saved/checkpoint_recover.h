@@ -31,6 +31,8 @@ void recovery_tick(struct job *j);
 /* Handles the result of the restore. */
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m);
 void recovery_job_loaded(struct job *j);
+/* Goes on with a recovery for which the last daemon has given the old copy up. */
+void recovery_resume(struct job *j);
 int recovery_on_lease_request(struct mosixd *d, uint32_t from, Mosix__Lease *m);
 
 #endif
