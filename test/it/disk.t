@@ -12,10 +12,13 @@ relayed_output
 lab_need 4
 unbalanced
 
+# fill NODE DIRECTORY: tries again if a job that has just ended frees some room
+# shellcheck disable=SC2016
+fill() { lab sh "$1" sh -c 'while cat /dev/zero >>"$0"; echo x >>"$0"; do :; done; [ -e "$0" ]' "$2/fill" 2>/dev/null; }
 # shellcheck disable=SC2016
 fill_run() {
-	lab sh "$1" sh -c 'mount -o remount,size=$(($(df -k --output=used /run | tail -n 1)))k /run
-		cat /dev/zero >/run/fill 2>/dev/null; ! echo x >>/run/fill' 2>/dev/null
+	lab sh "$1" sh -c 'until mount -o remount,size=$(($(df -k --output=used /run | tail -n 1)))k /run; do :; done'
+	fill "$1" /run
 }
 free_run() { lab sh "$1" sh -c 'rm -f /run/fill; mount -o remount,size=50% /run'; }
 
@@ -25,7 +28,7 @@ cover_state() { # NODE: mounts a small file system over /var/lib/mosix
 		cp -a $(ls -A | grep -vx -e jobs -e profiles -e trails -e "queue.*" -e "statuses.*" -e "accounts.*") /var/lib/mosix/' # leave out what earlier jobs have left
 }
 uncover_state() { lab sh "$1" sh -c 'rm -f /var/lib/mosix/fill; cp -a /var/lib/mosix/. /tmp/state/; umount /var/lib/mosix && cp -a /tmp/state/. /var/lib/mosix/; rm -r /tmp/state'; }
-fill_state() { lab sh "$1" sh -c 'cat /dev/zero >/var/lib/mosix/fill; ! echo x >>/var/lib/mosix/fill' 2>/dev/null; }
+fill_state() { fill "$1" /var/lib/mosix; }
 
 restore() {
 	local n
