@@ -331,9 +331,10 @@ many_starts() {
 		for p in starts: p.stdin.close()
 		print(sum(p.wait() == 0 for p in starts))
 	PY
-	lab net n2 rate 40mbit
+	lab net n2 rate 10mbit
 	alice 'python3 many.py' >"$test_tmp/started" 2>"$test_tmp/errors" &
 	wait_for 20 alice '[ $(mosixctl ps | grep -c starting) -ge 45 ]'
+	lab net n2 rate 40mbit
 }
 
 large_starts() {
