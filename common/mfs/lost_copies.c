@@ -62,12 +62,12 @@ void lost_copies_forget(uint32_t node, int64_t age_ms)
 {
 	const time_t before = time(NULL) - age_ms / 1000;
 	_cleanup_dir_ DIR *dir = NULL;
+	const int fd = fd_opendir(AT_FDCWD, directory_of(node).s, &dir) < 0 ? -1 : dirfd(dir);
 	struct stat st;
 
-	if (fd_opendir(AT_FDCWD, directory_of(node).s, &dir) < 0)
+	if (fd < 0)
 		return;
 	for (const struct dirent *e; (e = readdir(dir));)
-		if (fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-		    st.st_mtime < before)
-			(void)unlinkat(dirfd(dir), e->d_name, 0);
+		if (fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_mtime < before)
+			(void)unlinkat(fd, e->d_name, 0);
 }
