@@ -14,10 +14,10 @@ unbalanced
 
 # fill NODE DIRECTORY: tries again if a job that has just ended frees some room
 # shellcheck disable=SC2016
-fill() { lab sh "$1" sh -c 'while cat /dev/zero >>"$0"; echo x >>"$0"; do :; done; [ -e "$0" ]' "$2/fill" 2>/dev/null; }
+fill() { wait_for 10 lab sh "$1" sh -c 'cat /dev/zero >>"$0"; ! echo x >>"$0" && [ -e "$0" ]' "$2/fill"; }
 # shellcheck disable=SC2016
 fill_run() {
-	lab sh "$1" sh -c 'until mount -o remount,size=$(($(df -k --output=used /run | tail -n 1)))k /run; do :; done'
+	wait_for 10 lab sh "$1" sh -c 'mount -o remount,size=$(($(df -k --output=used /run | tail -n 1)))k /run'
 	fill "$1" /run
 }
 free_run() { lab sh "$1" sh -c 'rm -f /run/fill; mount -o remount,size=50% /run'; }
@@ -51,6 +51,7 @@ where() { assert_eq "$(job_field "$1" node)" "$2" node; }
 is_back() { lab sh -u alice n1 mosix-run -n "$1" true; }
 # The oldest process of each name, because a daemon's child bears that name for a moment.
 daemons() { lab sh "$1" sh -ec 'pgrep -ox mosixd; pgrep -ox mosix-mfs; pgrep -ox mosix-mfsd'; }
+has_no_further_daemon() { assert_eq "$(lab sh "$1" pidof mosixd mosix-mfs mosix-mfsd | wc -w)" 3 "daemons of $1"; }
 
 count_up='sh -c "i=0; while [ ! -e stop ]; do echo \$i; i=\$((i+1)); sleep 0.1; done; exit 7"'
 
@@ -251,7 +252,10 @@ ends_with_full_run() {
 	assert_eq "$(lab sh n1 cat "$job_base/work/runner/rc")" 7 "exit status"
 	lab sh n1 sh -c "cd $job_base/work/runner && seq 0 \$((\$(wc -l <out) - 1)) | cmp - out"
 	free_run n1
-	for n in n1 n2 n3; do assert_eq "$(daemons $n)" "$(cat "$test_tmp/daemons.$n")" "daemons of $n"; done
+	for n in n1 n2 n3; do
+		assert_eq "$(daemons $n)" "$(cat "$test_tmp/daemons.$n")" "daemons of $n"
+		wait_for 10 has_no_further_daemon $n
+	done
 }
 step "a job that ends while /run is full at home keeps its status and output" ends_with_full_run
 
