@@ -184,12 +184,12 @@ enum mfs_op {
 	MFS_OP_ASK = 0x8002, /* node, a: number, b: enum mfs_question, c: see there */
 };
 
-/* True if the operation may create, rename or write a file. It then names its job in `err`. */
+/* True if the operation may create, rename or change a file. It then names its job in `err`. */
 static inline bool mfs_op_is_change(unsigned int op)
 {
 	return (op >= MFS_OP_MKNOD && op <= MFS_OP_CREATE) || op == MFS_OP_SETATTR ||
 	       op == MFS_OP_WRITE || op == MFS_OP_FALLOCATE || op == MFS_OP_COPY ||
-	       op == MFS_OP_PATCH;
+	       op == MFS_OP_PATCH || op == MFS_OP_SETXATTR || op == MFS_OP_REMOVEXATTR;
 }
 
 enum mfs_feature {

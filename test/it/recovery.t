@@ -141,14 +141,16 @@ try "another user's files in a shared directory stop neither checkpoints nor rec
 recover_from_late_changes() {
 	wait_for 30 no_link_down
 	new_directory
-	here sh -c 'echo first | tee log result >/dev/null; echo draft >draft; cat >job.py' <<-'PY'
+	here sh -c 'echo first | tee log result >/dev/null; echo draft >draft; : >tagged; cat >job.py' <<-'PY'
 		import os, signal, threading
 		signals = [signal.SIGUSR1, signal.SIGUSR2]
 		signal.pthread_sigmask(signal.SIG_BLOCK, signals)
 		log, result = os.open("log", os.O_WRONLY | os.O_APPEND), os.open("result", os.O_WRONLY)
+		changes = [(os.write, log, b"late\n"), (os.ftruncate, result, 0), (os.unlink, "draft"),
+		           (os.setxattr, os.open("tagged", os.O_RDONLY), "user.late", b"1")]
 		open("ready", "w").close()
 		while signal.sigwait(signals) == signal.SIGUSR1:
-		    for call, *words in (os.write, log, b"late\n"), (os.ftruncate, result, 0), (os.unlink, "draft"):
+		    for call, *words in changes:
 		        threading.Thread(target=call, args=words).start()
 		os.write(log, b"last\n")
 	PY
@@ -169,6 +171,7 @@ late_changes() {
 	wait_for 30 has_no_guest n2
 	wait_for 30 no_link_down
 	assert_eq "$(here mosix-run -n n2 cat log result draft | xargs)" "first first draft"
+	assert_eq "$(here python3 -c 'import os; print(os.listxattr("tagged"))')" "[]"
 	wait_for 30 here mosixctl migrate "$job" n2
 	here mosixctl kill -USR2 "$job"
 	here mosixctl wait "$job"
@@ -294,6 +297,33 @@ while signal.sigwait(signals) == signal.SIGUSR1: os.unlink("draft")')
 try "a copy that is given up changes no file while its recovery waits" given_up_while_waiting true
 try "... and a new mosixd does not take it back" given_up_while_waiting lab sh n1 systemctl restart mosixd
 try "... nor does a rebooted home" given_up_while_waiting power_cut_at_home
+
+# The process is in exit(0), which waits for its mapped page. Home refuses that page.
+ends_while_given_up() {
+	wait_for 30 no_link_down
+	new_directory
+	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import mmap, os, signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+file = os.open("result", os.O_RDWR | os.O_CREAT); os.write(file, b"none"); os.fsync(file)
+result = mmap.mmap(file, 4); open("ready", "w").close()
+while not signal.sigtimedwait([signal.SIGUSR1], 0.01): result[:] = b"half"
+result[:] = b"done"; os._exit(0)')
+	wait_for 10 here test -e ready
+	here mosixctl checkpoint "$job" saved
+	lab net n2 cut
+	lab sh n2 pkill -USR1 -u alice -x python3
+	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
+	# A new mosixd waits for a whole lease, so the exit comes first.
+	set_grace 15
+	trap 'set_grace 1' EXIT
+	lab sh n1 systemctl restart mosixd
+	lab net n2 heal
+	wait_for 10 is_recovered
+	here mosixctl kill -USR1 "$job"
+	here mosixctl wait "$job"
+	assert_eq "$(here cat result)" "done"
+}
+try "the exit of a copy that is given up does not end its job" ends_while_given_up
 
 late_changes_after_reboot() {
 	recover_from_late_changes
