@@ -326,9 +326,6 @@ WHAT A JOB SEES lists further calls that fail.
    background they can take input. *mosix-run* warns of that when the job moves or is saved. If such
    a session has several process groups, the job moves only on request or when it must. The job's
    own terminal is not affected.
-|  Ignores SIGTRAP
-:  A move or checkpoint undoes that, so the signal then kills the process. *mosix-run* warns of it,
-   and the job moves only on request or when it must. A handler for SIGTRAP stays.
 |  Listens without *--net*, and is moved
 :  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports
    on which it listens at that moment, 64 at most. Clients at home still reach those through

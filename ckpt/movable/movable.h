@@ -49,7 +49,6 @@ struct movable {
 	bool has_updated_file;   /* whose numbers would change */
 	bool watches_names;      /* it waits for new files with inotify */
 	bool has_job_control;    /* a process would lose it, on a terminal that the job has made */
-	bool ignores_trap;       /* a process ignores SIGTRAP */
 	bool shares_with_family; /* see home_ties.h */
 
 	/* A search for DELAYS learns these. */

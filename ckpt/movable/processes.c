@@ -182,18 +182,6 @@ static void check_job_control(struct look *l, pid_t pid)
 		look_report_process(l, RESOURCE_JOB_CONTROL, pid, NULL);
 }
 
-/* Code that criu or we run in a process ends with a trap. The kernel then stops ignoring those. */
-static void check_ignored_trap(struct look *l, pid_t pid)
-{
-	_cleanup_free_ char *status = NULL;
-
-	if (proc_read(pid, "status", &status) < 0 || strstr(status, "\nState:\tZ") ||
-	    !(number_after(status, "\nSigIgn:", 16) >> (SIGTRAP - 1) & 1))
-		return;
-	l->result->ignores_trap = true;
-	look_report_process(l, RESOURCE_IGNORED_TRAP, pid, NULL);
-}
-
 /* criu saves such a process, but then finds no number for the descriptor of its terminal. */
 static void check_bare_leader(struct look *l, struct job_process *p)
 {
@@ -215,8 +203,6 @@ int processes_check(struct look *l, struct job_process *p)
 		check_bare_leader(l, p);
 	if (look_wants(l, RESOURCE_JOB_CONTROL))
 		check_job_control(l, pid);
-	if (look_wants(l, RESOURCE_IGNORED_TRAP) && pid != l->job->init)
-		check_ignored_trap(l, pid);
 	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && may_become_deputy(pid))
 		look_report_process(l, RESOURCE_WATCHED_START, pid, NULL);
 	return look_wants_any(l, RESOURCE_TRACER, RESOURCE_SLOW_VFORK) ? check_status(l, pid) : 0;

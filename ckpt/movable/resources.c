@@ -60,9 +60,6 @@ static const struct {
 	/* processes */
 	[RESOURCE_JOB_CONTROL] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, 0),
 		"{process} " MOVABLE_JOB_CONTROL ", so balancing leaves the job where it is."},
-	[RESOURCE_IGNORED_TRAP] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, VETOES),
-		"{process} " MOVABLE_IGNORED_TRAP ", so balancing leaves the job where it is.",
-		.tie = "ignores SIGTRAP, which a move would undo; let it catch that signal"},
 	[RESOURCE_BARE_LEADER] = {ALWAYS(REFUSES),
 		"{process} controls a terminal but has no open descriptor: this cannot move, let it "
 		"open /dev/null."},

@@ -48,7 +48,6 @@ enum resource {
 
 	/* processes */
 	RESOURCE_JOB_CONTROL,
-	RESOURCE_IGNORED_TRAP,
 	RESOURCE_BARE_LEADER,
 	RESOURCE_TRACER,
 	RESOURCE_OUTSIDER,
@@ -137,8 +136,6 @@ enum resource {
 #define MOVABLE_JOB_CONTROL                                                                       \
 	"runs on a terminal that the job has made, and loses /dev/tty and job control in a move " \
 	"or restore. Ctrl-C may then miss its commands, and background ones may take input"
-#define MOVABLE_IGNORED_TRAP \
-	"ignores SIGTRAP, but that signal will kill it after a move or checkpoint"
 
 /* Returns flags of enum resource_verdict; 0 if the resource is no obstacle. */
 unsigned int resource_verdicts(enum resource kind, enum purpose purpose);

@@ -16,12 +16,15 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/user.h>
+#include <sys/wait.h>
+#include <unistd.h>
 #include <linux/rseq.h>
 
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -35,6 +38,10 @@
 #define INT_80 "\xcd\x80"
 #define CS_32BIT 0x23
 #define CS_64BIT 0x33
+#define I386_RT_SIGACTION 174
+#define CALL_STOP (SIGTRAP | 0x80)
+#define ENTRY_TRIES 10
+#define ENTRY_MS 500
 
 static int match_vdso(void *ret, const struct proc_mapping *m)
 {
@@ -70,6 +77,14 @@ bool inject_is_in_vdso_margin(pid_t pid)
 	       (at - vdso.start < VDSO_MARGIN || vdso.end - at <= VDSO_MARGIN);
 }
 
+static bool ignores_trap(pid_t pid)
+{
+	_cleanup_free_ char *status = NULL;
+
+	return proc_read(pid, "status", &status) >= 0 &&
+	       number_after(status, "\nSigIgn:", 16) >> (SIGTRAP - 1) & 1;
+}
+
 struct call_site inject_find_site(pid_t pid)
 {
 	uint8_t code[VDSO_MAX];
@@ -88,6 +103,7 @@ struct call_site inject_find_site(pid_t pid)
 	site.is_32bit = code[EI_CLASS] == ELFCLASS32;
 	p = memmem(code, own.iov_len, site.is_32bit ? INT_80 : SYSCALL, SYSCALL_INSN_LEN);
 	site.address = p ? vdso.start + (uint64_t)(p - code) : 0;
+	site.ignores_trap = ignores_trap(pid);
 	return site;
 }
 
@@ -154,7 +170,8 @@ int inject_begin_at(struct injection *in, struct call_site site, pid_t tid, unsi
 	in->stack_pointer = regs.rsp;
 	save_rseq(in);
 	/* The job's seccomp filter must not apply to the injected calls. */
-	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, options | PTRACE_O_SUSPEND_SECCOMP) < 0)
+	options |= PTRACE_O_SUSPEND_SECCOMP | PTRACE_O_TRACESYSGOOD;
+	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, options) < 0)
 		r = -errno;
 	if (r == 0 &&
 	    ptrace(PTRACE_GETSIGMASK, tid, sizeof(in->saved_sigmask), &in->saved_sigmask) < 0)
@@ -289,8 +306,83 @@ uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len)
 	return 0;
 }
 
-int inject_end(const struct injection *in)
+/* Runs the thread to its next stop. Interrupts it if changed code keeps it from making a call. */
+static int run_to_call(struct injection *in)
 {
+	const int64_t end_ms = clock_ms() + ENTRY_MS;
+	siginfo_t si = {0};
+	int stop;
+
+	if (ptrace(PTRACE_SYSCALL, in->tid, NULL, NULL) < 0)
+		return -errno;
+	while (waitid(P_PID, (id_t)in->tid, &si, WSTOPPED | WNOHANG | WNOWAIT | __WALL) == 0 &&
+	       !si.si_pid && clock_ms() < end_ms)
+		usleep(20);
+	if (!si.si_pid)
+		(void)ptrace(PTRACE_INTERRUPT, in->tid, NULL, NULL);
+	stop = thread_wait(in->tid);
+	in->sigstop_pending |= stop == SIGSTOP;
+	return stop;
+}
+
+/*
+ * Like inject_call(), but stops the thread at the call's entry and exit, which raises no trap.
+ * Changed code may have led to that entry, so it sets the registers there once more.
+ */
+static long call_without_trap(struct injection *in, long nr, const long *args)
+{
+	struct user_regs_struct regs = call_registers(in, nr, args);
+	int r = 0;
+
+	for (int i = 0; r >= 0 && r != CALL_STOP && i < ENTRY_TRIES; i++) {
+		r = thread_set_regs(in->tid, &regs);
+		if (r == 0)
+			r = run_to_call(in);
+	}
+	if (r != CALL_STOP)
+		return r < 0 ? r : -ETIMEDOUT;
+	regs.orig_rax = (unsigned long long)nr;
+	r = thread_set_regs(in->tid, &regs);
+	if (r == 0)
+		r = run_to_call(in);
+	/* The kernel restarts the thread's own call only after a stop in its signal code. */
+	if (r >= 0 && (ptrace(PTRACE_INTERRUPT, in->tid, NULL, NULL) < 0 ||
+		       ptrace(PTRACE_CONT, in->tid, NULL, NULL) < 0))
+		r = -errno;
+	if (r >= 0)
+		r = thread_wait(in->tid);
+	if (r >= 0)
+		r = get_any_regs(in->tid, &regs);
+	return r < 0 ? r : (long)regs.rax;
+}
+
+/* Keeps the flags and the mask of the signal's action. */
+static int ignore_trap(struct injection *in)
+{
+	const long nr = in->site.is_32bit ? I386_RT_SIGACTION : SYS_rt_sigaction;
+	uint64_t saved[4] = {0}, action[4] = {0}; /* the kernel's struct sigaction */
+	const uint64_t room = inject_find_room(in, in->tid, sizeof(action));
+	long r;
+
+	if (!room || inject_swap(in->tid, room, saved, sizeof(saved)) < 0)
+		return -EFAULT;
+	r = inject_call(in, nr, SIGTRAP, 0, (long)room, sizeof(uint64_t));
+	if (r == 0)
+		r = inject_swap(in->tid, room, action, sizeof(action));
+	/* The action begins with the handler. Another thread may have set one meanwhile. */
+	if (r == 0 && (in->site.is_32bit ? (uint32_t)*action : *action) <= (uintptr_t)SIG_IGN) {
+		*action |= (uintptr_t)SIG_IGN;
+		r = inject_swap(in->tid, room, action, sizeof(action));
+		if (r == 0)
+			r = call_without_trap(
+				in, nr, (const long[]){SIGTRAP, (long)room, 0, sizeof(uint64_t)});
+	}
+	return inject_swap(in->tid, room, saved, sizeof(saved)) < 0 ? -EFAULT : (int)r;
+}
+
+int inject_end(struct injection *in)
+{
+	const int ignored = in->site.ignores_trap ? ignore_trap(in) : 0;
 	struct user_regs_struct regs;
 	int r, m;
 
@@ -302,5 +394,7 @@ int inject_end(const struct injection *in)
 		m = -errno;
 	if (in->sigstop_pending && kill(in->tid, SIGSTOP) < 0)
 		m = -errno;
+	if (r == 0)
+		r = ignored;
 	return r < 0 ? r : m;
 }

@@ -4,6 +4,9 @@
  * itself. The guest and the worker use this on the job's processes. No code is modified: the thread
  * is sent to a `syscall` instruction in its vDSO for some microseconds, and back. The process is
  * harmed only if the caller is killed during that time.
+ *
+ * Each call ends with a trap, for which the kernel resets an ignored SIGTRAP. inject_end() makes
+ * the process ignore it again.
  */
 #ifndef MOSIX_CKPT_PROCESS_INJECT_H
 #define MOSIX_CKPT_PROCESS_INJECT_H
@@ -25,8 +28,9 @@ bool inject_is_in_vdso_margin(pid_t pid);
 
 /* An instruction in a process's vDSO that makes a system call. */
 struct call_site {
-	uint64_t address; /* 0 if there is none */
-	bool is_32bit;    /* its calls have the numbers of i386 */
+	uint64_t address;  /* 0 if there is none */
+	bool is_32bit;     /* its calls have the numbers of i386 */
+	bool ignores_trap; /* the process is to ignore SIGTRAP after each injection */
 };
 
 struct injection {
@@ -66,7 +70,7 @@ int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len);
 /* Returns an address near the thread's stack at which inject_swap() can put @len bytes, or 0. */
 uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len);
 /* Restores the thread's saved state. Returns 0 or a negative errno. */
-int inject_end(const struct injection *in);
+int inject_end(struct injection *in);
 
 struct user_regs_struct;
 

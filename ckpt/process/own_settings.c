@@ -26,7 +26,7 @@
 /* Add rows only at the end. */
 static const struct kind {
 	const char *name;
-	int get, set; /* options of prctl() */
+	int get, set; /* options of prctl(); 0 for the ignored SIGTRAP, which inject.h handles */
 	int subject;  /* the argument before the value in @set, or -1 */
 	uint32_t mask, usual;
 	bool is_of_thread;
@@ -40,6 +40,7 @@ static const struct kind {
 	{"PR_SET_TSC", PR_GET_TSC, PR_SET_TSC, -1, ~0u, PR_TSC_ENABLE, true},
 	{"PR_MCE_KILL", PR_MCE_KILL_GET, PR_MCE_KILL, PR_MCE_KILL_SET, ~0u, PR_MCE_KILL_DEFAULT,
 	 true},
+	{"SIG_IGN for SIGTRAP", 0, 0, -1, ~0u, 0, false},
 };
 
 struct search {
@@ -109,6 +110,8 @@ static long read_setting(struct injection *in, uint64_t room, const struct kind 
 	uint64_t written;
 	long r;
 
+	if (!k->get)
+		return in->site.ignores_trap;
 	if (k->get == PR_GET_TSC) {
 		r = call_for_value(in, room, in->site.is_32bit ? I386_PRCTL : SYS_prctl, k->get,
 				   &written);
@@ -200,13 +203,53 @@ int own_setting_restore(const struct own_setting *s, pid_t pid, pid_t tid)
 
 	if (r < 0)
 		return r;
-	r = (int)(k->subject < 0 ? call_prctl(&in, k->set, s->value, 0)
-				 : call_prctl(&in, k->set, k->subject, s->value));
+	if (!k->set)
+		in.site.ignores_trap = true;
+	else
+		r = (int)(k->subject < 0 ? call_prctl(&in, k->set, s->value, 0)
+					 : call_prctl(&in, k->set, k->subject, s->value));
 	/* This CPU needs no such protection, or its node decides for all threads. */
 	if (k->set == PR_SET_SPECULATION_CTRL && (r == -ENXIO || r == -EPERM))
 		r = 0;
 	ended = inject_end(&in);
 	return r < 0 ? r : ended;
+}
+
+static int put_back_in_thread(void *settings, pid_t pid, pid_t tid)
+{
+	const struct own_settings *s = settings;
+	pid_t inner;
+	int r = 0;
+
+	if (pid != tid || proc_ns_pid(pid, &inner) < 0)
+		return 0;
+	for (size_t i = 0; r == 0 && i < s->count; i++)
+		if (s->list[i].tid == inner)
+			r = own_setting_restore(&s->list[i], pid, tid);
+	return r == -ESRCH ? 0 : r;
+}
+
+static int put_back_in_job(void *arg)
+{
+	const struct search *s = arg;
+
+	return tasks_each_thread(s->cgroup, put_back_in_thread, s->found);
+}
+
+int own_settings_put_back(struct own_settings *s, const char *cgroup, int freeze_ms)
+{
+	size_t kept = 0;
+	int r = 0;
+
+	for (size_t i = 0; i < s->count; i++)
+		if (!kinds[s->list[i].kind].set)
+			s->list[kept++] = s->list[i];
+	s->count = kept;
+	if (kept)
+		r = thread_stops_call(cgroup, freeze_ms, put_back_in_job,
+				      &(struct search){.found = s, .cgroup = cgroup});
+	own_settings_done(s);
+	return r;
 }
 
 int own_settings_request_amx(pid_t pid)

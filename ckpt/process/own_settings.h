@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Carries the settings that only a thread itself can read or make, and that criu forgets: its
- * permission to use AMX, and restrictions such as PR_SET_MDWE. Both ends of a move inject the
- * calls.
+ * permission to use AMX, restrictions such as PR_SET_MDWE, and that it ignores SIGTRAP. Both ends
+ * of a move inject the calls.
  */
 #ifndef MOSIX_CKPT_PROCESS_OWN_SETTINGS_H
 #define MOSIX_CKPT_PROCESS_OWN_SETTINGS_H
@@ -33,6 +33,11 @@ void own_settings_done(struct own_settings *s);
  * so this is for the guest. Returns 0 or a negative errno.
  */
 int own_settings_find(struct own_settings *s, const char *cgroup, pid_t init, int freeze_ms);
+/*
+ * The traps that criu raises in a dump end the ignoring of SIGTRAP in the original too. Undoes that
+ * in the frozen job in which own_settings_find() has filled @s, and empties @s.
+ */
+int own_settings_put_back(struct own_settings *s, const char *cgroup, int freeze_ms);
 /* Returns the name under which users know the setting. */
 const char *own_setting_name(const struct own_setting *s);
 

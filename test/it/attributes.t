@@ -78,18 +78,59 @@ personality() {
 }
 try "a job under setarch cannot move, and explain says why" personality
 
-ignored_trap() {
-	job_dir trap
-	job_start trap -n n1 -- "env --ignore-signal=TRAP sh -c 'echo all; exec sleep 1000'"
-	wait_for 20 shown trap
-	assert_match "$(lab sh n1 mosixctl explain "$(job_id trap)")" 'ignores SIGTRAP.*balancing leaves the job'
-	lab sh n1 mosixctl kill -TRAP "$(job_id trap)"
-	job_move trap n2
-	wait_for 10 lab sh n1 grep -q 'ignores SIGTRAP, but that signal will kill it' "$job_base/work/trap/err"
-	lab sh n1 mosixctl kill "$(job_id trap)"
-	wait_for 10 job_ended trap
+# Julia ignores SIGTRAP. The kernel stops that at each trap with which criu or MOSIX ends a call in the process.
+survives_trap() { # ID
+	local lines
+	lines=$(job_lines trap)
+	lab sh n1 mosixctl kill -TRAP "$1"
+	lab sh n1 mosixctl kill -USR1 "$1"
+	wait_for 10 job_more_lines trap "$lines"
 }
-try "balancing leaves a job that ignores SIGTRAP, and a move warns that it undoes this" ignored_trap
+is_running() { [ "$(job_field "$1" state)" = running ]; }
+ignored_trap() { # COMMAND: prints a line at once and for each SIGUSR1
+	local id
+	needs_fail_points
+	job_start trap -n n1 -- "env --ignore-signal=TRAP $1"
+	wait_for 20 job_more_lines trap 0
+	id=$(job_id trap)
+	job_move trap n2
+	survives_trap "$id"
+	lab sh -u "$job_user" n1 mosixctl checkpoint "$id" work/trap/saved
+	survives_trap "$id"
+	test_number ckpt/post-restore kill n1
+	fails lab sh n1 mosixctl migrate "$id" n1
+	survives_trap "$id"
+	job_move trap n1
+	survives_trap "$id"
+	lab sh n1 mosixctl kill -KILL "$id"
+	wait_for 10 job_ended trap
+	lab sh -u "$job_user" n1 sh -c 'cd work/trap; mosix-run --restore saved >>out 2>>err </dev/null' &
+	wait_for 20 is_running trap
+	survives_trap "$(job_id trap)"
+	lab sh n1 mosixctl kill "$(job_id trap)"
+	assert_status 143 wait $!
+}
+trap_with_threads() {
+	job_dir trap
+	lab push n1 - "$job_base/work/trap/job.py" <<-'PY'
+		import signal, threading
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+		threading.Thread(target=threading.Event().wait).start()
+		memory = b"x" * (64 << 20)
+		while True:
+		    print("ready", flush=True)
+		    signal.sigwait([signal.SIGUSR1])
+	PY
+	ignored_trap "python3 job.py"
+}
+trap_with_32_bits() {
+	job_dir trap
+	lab push n1 "$test_dir/../payload/rseq32.S" "$job_base/work/trap/job.S"
+	lab sh -u "$job_user" n1 gcc -m32 -nostdlib -static -z noexecstack -o work/trap/job work/trap/job.S
+	ignored_trap ./job
+}
+try "a job still ignores SIGTRAP after moves, a failed move, a checkpoint and a restore" trap_with_threads
+! campaign || try "so does a 32-bit program" trap_with_32_bits
 
 # The program may not read the time stamp counter, so it uses no clock.
 restrictions() {

@@ -79,7 +79,6 @@ static void find_harm(const struct movable_job *job, struct snapshot *s, struct 
 	ret->has_updated_file = m.has_updated_file;
 	ret->watches_names = m.watches_names;
 	ret->has_job_control = m.has_job_control;
-	ret->ignores_trap = m.ignores_trap;
 	ret->shares_with_family = m.shares_with_family;
 }
 

@@ -99,6 +99,7 @@ static struct {
 	bool pledges_lock;       /* see struct moment */
 	struct known_disks disks;
 	struct own_terminals terminals;
+	struct own_settings settings;
 	bool lacks_updated_files, lacks_locks; /* see struct engine_dump */
 	int pledges;                           /* the connection of lock_outcome_bind(), or -1 */
 } source = {.pledges = -1};
@@ -201,8 +202,6 @@ static void warn_of_harms(struct guest *g, const struct obstacles *o)
 		daemon_tell_user(g->daemon, "a process " MOVABLE_JOB_CONTROL "%s",
 				 is_checkpoint ? "" : "; mosix-run -h keeps a job at home");
 	has_saved_job_control |= o->has_job_control && is_checkpoint;
-	if (o->ignores_trap)
-		daemon_tell_user(g->daemon, "a process " MOVABLE_IGNORED_TRAP);
 	if (o->shares_with_family)
 		move_warn_of_harm(g, "It may share a mapping, lock or pipe with its family, which "
 				     "works only at home.");
@@ -628,7 +627,6 @@ static int find_own_settings(const struct job_copy *c, struct own_settings *s, s
 /* Refusals belong here: once the dump has begun, the destination no longer learns their reason. */
 static void pack_for_dump(struct guest *g)
 {
-	_cleanup_(own_settings_done) struct own_settings settings = {0};
 	_cleanup_free_ uint8_t *state = NULL;
 	struct engine_dump d = describe_dump(&g->copy);
 	struct err e = {0};
@@ -638,7 +636,7 @@ static void pack_for_dump(struct guest *g)
 		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 		return;
 	}
-	if (find_own_settings(&g->copy, &settings, &e) < 0 ||
+	if (find_own_settings(&g->copy, &source.settings, &e) < 0 ||
 	    pack_state(g, &state, &d.state_len, &e) < 0) {
 		GUEST_STEP(g, FAILED, .text = e.text);
 		return;
@@ -648,7 +646,7 @@ static void pack_for_dump(struct guest *g)
 		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 		return;
 	}
-	d.settings = settings;
+	d.settings = source.settings;
 	d.state = state;
 	GUEST_STEP(g, PACKED, .detail = &d);
 }
@@ -941,6 +939,8 @@ static void thaw_job(struct guest *g, const struct guest_event *ev)
 		daemon_tell_user(g->daemon,
 				 "criu was interrupted, so a terminal that the job has made may "
 				 "have lost unread data, or changed their order");
+	if (own_settings_put_back(&source.settings, g->copy.cgroup, FREEZE_MS) < 0)
+		daemon_tell_user(g->daemon, "a process may have stopped ignoring SIGTRAP");
 	lock_outcome_keep(&source.pledges);
 	network_run(g->network);
 	travel_end(g->travel);

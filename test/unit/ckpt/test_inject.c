@@ -8,6 +8,7 @@
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/rseq.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -15,6 +16,7 @@
 #include "ckpt/memory/wiped_areas.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/thread_stop.h"
+#include "common/system/proc.h"
 #include "test/unit/harness.h"
 
 static pid_t start(void)
@@ -74,6 +76,45 @@ static void stopped_stays_stopped(void **state)
 	while (!WIFCONTINUED(status));
 	assert_int_equal(waitpid(pid, &status, WUNTRACED | WNOHANG), 0);
 	end(pid);
+}
+
+/* Exits with 0 if its read() goes on after the injection, and SIGTRAP has kept its action. */
+static int wait_with_ignored_trap(int fd)
+{
+	struct sigaction sa = {.sa_handler = SIG_IGN, .sa_flags = SA_NODEFER};
+	char byte;
+
+	sigaddset(&sa.sa_mask, SIGUSR1);
+	if (sigaction(SIGTRAP, &sa, NULL) < 0 || write(fd, "", 1) != 1 || read(fd, &byte, 1) != 1)
+		return 1;
+	return raise(SIGTRAP) || sigaction(SIGTRAP, NULL, &sa) || !(sa.sa_flags & SA_NODEFER) ||
+	       !sigismember(&sa.sa_mask, SIGUSR1);
+}
+
+static void ignored_trap_stays_ignored(void **state)
+{
+	struct thread_stop t;
+	struct proc_stat st;
+	int ends[2], status;
+	char byte;
+	pid_t pid;
+
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+	pid = fork();
+	if (pid == 0)
+		_exit(wait_with_ignored_trap(ends[1]));
+	assert_int_equal(read(ends[0], &byte, 1), 1);
+	while (proc_stat(pid, &st) == 0 && st.state == 'R')
+		sched_yield();
+	assert_int_equal(thread_stop(&t, pid), 0);
+	ask_for_its_pid(pid);
+	ask_for_its_pid(pid);
+	assert_int_equal(thread_release(&t), 0);
+	assert_int_equal(write(ends[0], "", 1), 1);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+	close(ends[0]);
+	close(ends[1]);
 }
 
 static void dispatched_calls_are_refused(void **state)
@@ -284,17 +325,28 @@ static void vfork_parent_of_many_children_is_refused(void **state)
 	expect_refusal(65 << 10);
 }
 
+/* The children of all later tests inherit this, and their injections end in another way. */
+static int ignore_trap(void **state)
+{
+	return signal(SIGTRAP, SIG_IGN) == SIG_ERR;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sigstop_during_injection_is_kept),
 		cmocka_unit_test(stopped_stays_stopped),
+		cmocka_unit_test(ignored_trap_stays_ignored),
 		cmocka_unit_test(dispatched_calls_are_refused),
 		cmocka_unit_test(rseq_cannot_divert_a_call),
 		cmocka_unit_test(wiped_areas_are_marked),
 		cmocka_unit_test(signal_during_stop_is_delivered),
 		cmocka_unit_test(vfork_parent_is_refused),
 		cmocka_unit_test(vfork_parent_of_many_children_is_refused),
+		cmocka_unit_test_setup(sigstop_during_injection_is_kept, ignore_trap),
+		cmocka_unit_test_setup(stopped_stays_stopped, ignore_trap),
+		cmocka_unit_test_setup(rseq_cannot_divert_a_call, ignore_trap),
+		cmocka_unit_test_setup(signal_during_stop_is_delivered, ignore_trap),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
