@@ -11,6 +11,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -397,15 +398,21 @@ static void shorten_timeout(pid_t tid, struct user_regs_struct *r, uint64_t nr, 
 
 /* ------------------------------------------------------------------ threads */
 
-/* True if an unblocked signal is pending, in which case the program must see EINTR. */
+/*
+ * True if an unblocked signal is pending, in which case the program must see EINTR. An ignored one
+ * does not count: the kernel has queued it only for a tracer.
+ */
 static bool has_pending_signal(pid_t tid)
 {
+	const uint64_t ignored_by_default =
+		1 << (SIGCHLD - 1) | 1 << (SIGCONT - 1) | 1 << (SIGURG - 1) | 1 << (SIGWINCH - 1);
 	_cleanup_free_ char *text = NULL;
 
 	if (proc_read(tid, "status", &text) < 0)
 		return true;
 	return (number_after(text, "\nSigPnd:", 16) | number_after(text, "\nShdPnd:", 16)) &
-	       ~number_after(text, "\nSigBlk:", 16);
+	       ~number_after(text, "\nSigBlk:", 16) & ~number_after(text, "\nSigIgn:", 16) &
+	       (~ignored_by_default | number_after(text, "\nSigCgt:", 16));
 }
 
 static bool continue_write(pid_t tid, struct user_regs_struct *r, uint64_t usec)

@@ -132,6 +132,36 @@ trap_with_32_bits() {
 try "a job still ignores SIGTRAP after moves, a failed move, a checkpoint and a restore" trap_with_threads
 ! campaign || try "so does a 32-bit program" trap_with_32_bits
 
+# The kernel queues an ignored signal while criu traces the process.
+ignored_during_dump() {
+	local id
+	needs_fail_points
+	job_dir quiet
+	lab push n1 - "$job_base/work/quiet/job.c" <<-'C'
+		#include <poll.h>
+		#include <stdio.h>
+		int main(void)
+		{
+			puts("all");
+			return fflush(stdout) || poll(0, 0, -1);
+		}
+	C
+	lab sh -u "$job_user" n1 gcc -o work/quiet/quiet work/quiet/job.c
+	job_start quiet -n n1 -- "env --ignore-signal=HUP ./quiet"
+	wait_for 20 shown quiet
+	id=$(job_id quiet)
+	test_number ckpt/frozen-again pause n1
+	lab sh -u "$job_user" n1 mosixctl checkpoint "$id" work/quiet/saved &
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.frozen-again.reached
+	lab sh n1 sh -c 'pkill -HUP -x quiet && pkill -WINCH -x quiet && rm /run/mosix-fail/ckpt.frozen-again*'
+	wait $!
+	job_move quiet n2
+	lab sh n1 mosixctl kill "$id"
+	wait_for 10 job_ended quiet
+	assert_eq "$(lab sh n1 cat "$job_base/work/quiet/rc")" 143
+}
+try "ignored signals that arrive during a checkpoint interrupt no call" ignored_during_dump
+
 # The program may not read the time stamp counter, so it uses no clock.
 restrictions() {
 	needs_fail_points
