@@ -326,6 +326,9 @@ WHAT A JOB SEES lists further calls that fail.
    background they can take input. *mosix-run* warns of that when the job moves or is saved. If such
    a session has several process groups, the job moves only on request or when it must. The job's
    own terminal is not affected.
+|  Gets SIGTRAP from outside during a move or checkpoint
+:  criu needs that signal itself. The move or checkpoint can then fail, and in rare cases the
+   process dies, even if it ignores or catches the signal.
 |  Listens without *--net*, and is moved
 :  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports
    on which it listens at that moment, 64 at most. Clients at home still reach those through

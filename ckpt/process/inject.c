@@ -293,17 +293,25 @@ int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len)
 	return 0;
 }
 
+static bool is_room(pid_t pid, uint64_t address, size_t len)
+{
+	uint8_t bytes[INJECT_SWAP_MAX] = {0};
+
+	return inject_swap(pid, address, bytes, len) == 0 &&
+	       inject_swap(pid, address, bytes, len) == 0;
+}
+
 uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len)
 {
 	const uint64_t places[] = {(in->stack_pointer - RED_ZONE - len) & ~15ull,
 				   in->stack_pointer & ~15ull};
-	uint8_t bytes[INJECT_SWAP_MAX] = {0};
+	struct proc_stat st;
 
-	for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
-		if (inject_swap(pid, places[i], bytes, len) == 0)
-			return inject_swap(pid, places[i], bytes, len) == 0 ? places[i] : 0;
-	}
-	return 0;
+	for (size_t i = 0; i < ARRAY_SIZE(places); i++)
+		if (is_room(pid, places[i], len))
+			return places[i];
+	/* The thread's stack pointer leads nowhere. */
+	return proc_stat(pid, &st) == 0 && is_room(pid, st.stack, len) ? st.stack : 0;
 }
 
 /* Runs the thread to its next stop. Interrupts it if changed code keeps it from making a call. */

@@ -67,7 +67,7 @@ int inject_take_fd(struct injection *in, pid_t pid, long number);
  * arguments and to undo that. Returns 0, or -EFAULT with nothing changed.
  */
 int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len);
-/* Returns an address near the thread's stack at which inject_swap() can put @len bytes, or 0. */
+/* Returns an address on a stack of the process at which inject_swap() can put @len bytes, or 0. */
 uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len);
 /* Restores the thread's saved state. Returns 0 or a negative errno. */
 int inject_end(struct injection *in);

@@ -7,6 +7,7 @@
 #ifndef MOSIX_CKPT_PROCESS_OWN_SETTINGS_H
 #define MOSIX_CKPT_PROCESS_OWN_SETTINGS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -40,6 +41,7 @@ int own_settings_find(struct own_settings *s, const char *cgroup, pid_t init, in
 int own_settings_put_back(struct own_settings *s, const char *cgroup, int freeze_ms);
 /* Returns the name under which users know the setting. */
 const char *own_setting_name(const struct own_setting *s);
+bool own_setting_is_ignored_trap(const struct own_setting *s);
 
 /* These two need a thread that the caller has stopped. They return 0 or a negative errno. */
 int own_setting_restore(const struct own_setting *s, pid_t pid, pid_t tid);

@@ -45,7 +45,7 @@ int thread_stops_release(struct thread_stops *s);
 
 /*
  * Lets @fn inject calls into the frozen job in @cgroup, which needs a thaw. Meanwhile all threads
- * are stopped, and die if the caller dies. Even on failure none runs the job's code. Returns the
+ * are stopped, and die if the caller dies. Even on failure none goes on with its work. Returns the
  * result of @fn or a negative errno.
  */
 int thread_stops_call(const char *cgroup, int freeze_ms, int (*fn)(void *arg), void *arg);

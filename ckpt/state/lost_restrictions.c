@@ -103,13 +103,10 @@ static pid_t find_newest_thread(pid_t pid)
 static int count_free_layers(struct injection *probe, pid_t pid)
 {
 	uint64_t rules = 1; /* struct landlock_ruleset_attr, with LANDLOCK_ACCESS_FS_EXECUTE */
-	uint64_t room = inject_find_room(probe, pid, sizeof(rules));
-	struct proc_stat st;
+	const uint64_t room = inject_find_room(probe, pid, sizeof(rules));
 	int count = 0;
 	long fd, r;
 
-	if (!room && proc_stat(pid, &st) == 0)
-		room = st.stack;
 	if (inject_swap(pid, room, &rules, sizeof(rules)) < 0)
 		return -EFAULT;
 	fd = inject_call(probe, LANDLOCK_CREATE_RULESET, (long)room, sizeof(rules), 0, 0);

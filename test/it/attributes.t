@@ -132,6 +132,20 @@ trap_with_32_bits() {
 try "a job still ignores SIGTRAP after moves, a failed move, a checkpoint and a restore" trap_with_threads
 ! campaign || try "so does a 32-bit program" trap_with_32_bits
 
+trap_on_older_node() {
+	needs_fail_points
+	job_dir trap
+	job_start trap -n n1 -- "env --ignore-signal=TRAP sh -c 'echo all; exec sleep 1000'"
+	wait_for 20 shown trap
+	test_number destination/stream-version 9 n2
+	job_move trap n2
+	lab sh n2 rm /run/mosix-fail/destination.stream-version
+	wait_for 10 lab sh n1 grep -q 'stops ignoring SIGTRAP' "$job_base/work/trap/err"
+	lab sh n1 mosixctl kill "$(job_id trap)"
+	wait_for 10 job_ended trap
+}
+try "such a job still moves to an older node, with a warning" trap_on_older_node
+
 # The kernel queues an ignored signal while criu traces the process.
 ignored_during_dump() {
 	local id

@@ -606,8 +606,9 @@ static void note_signals(struct guest *g, const struct park_signals *signals)
 		m->interrupt_key = modes.c_cc[VINTR];
 }
 
-static int find_own_settings(const struct job_copy *c, struct own_settings *s, struct err *e)
+static int find_own_settings(struct guest *g, struct own_settings *s, struct err *e)
 {
+	const struct job_copy *c = &g->copy;
 	const int r = own_settings_find(s, c->cgroup, c->init, FREEZE_MS);
 	const uint32_t version = job_copy_is_saving(c) ? UINT32_MAX : source.to.stream_version;
 
@@ -617,10 +618,15 @@ static int find_own_settings(const struct job_copy *c, struct own_settings *s, s
 		return err_set(e, -ENOTSUP,
 			       "the job would lose its permission to use AMX; upgrade MOSIX on the "
 			       "destination");
-	if (s->count && version < 10)
-		return err_set(e, -ENOTSUP,
-			       "the job would lose %s; upgrade MOSIX on the destination",
-			       own_setting_name(s->list));
+	if (!s->count || version >= 10)
+		return 0;
+	for (size_t i = 0; i < s->count; i++)
+		if (!own_setting_is_ignored_trap(&s->list[i]))
+			return err_set(e, -ENOTSUP,
+				       "the job would lose %s; upgrade MOSIX on the destination",
+				       own_setting_name(&s->list[i]));
+	daemon_tell_user(g->daemon, "a process stops ignoring SIGTRAP on its next node, which has "
+				    "an older MOSIX");
 	return 0;
 }
 
@@ -636,7 +642,7 @@ static void pack_for_dump(struct guest *g)
 		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 		return;
 	}
-	if (find_own_settings(&g->copy, &source.settings, &e) < 0 ||
+	if (find_own_settings(g, &source.settings, &e) < 0 ||
 	    pack_state(g, &state, &d.state_len, &e) < 0) {
 		GUEST_STEP(g, FAILED, .text = e.text);
 		return;

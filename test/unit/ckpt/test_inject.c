@@ -94,6 +94,7 @@ static int wait_with_ignored_trap(int fd)
 static void ignored_trap_stays_ignored(void **state)
 {
 	struct thread_stop t;
+	struct injection in;
 	struct proc_stat st;
 	int ends[2], status;
 	char byte;
@@ -108,7 +109,9 @@ static void ignored_trap_stays_ignored(void **state)
 		sched_yield();
 	assert_int_equal(thread_stop(&t, pid), 0);
 	ask_for_its_pid(pid);
-	ask_for_its_pid(pid);
+	assert_int_equal(inject_begin(&in, pid, pid, PTRACE_O_EXITKILL), 0);
+	in.stack_pointer = 0;
+	assert_int_equal(inject_end(&in), 0);
 	assert_int_equal(thread_release(&t), 0);
 	assert_int_equal(write(ends[0], "", 1), 1);
 	assert_int_equal(waitpid(pid, &status, 0), pid);
