@@ -16,7 +16,7 @@ begin() {
 	new_directory
 }
 # leaves NODE SCRIPT: runs it in /dev/shm, from a file so that mosix-run sees no names; prints the job's messages
-leaves() { here sh -c 'printf "cd /dev/shm\n%s\n" "$1" >script; mosix-run -n "$0" sh -e script 2>&1' "$@"; }
+leaves() { here sh -c 'printf "cd /dev/shm\n%s\n" "$1" >script; mosix-run -n "$0" sh -e script 2>&1 || echo "status $?"' "$@"; }
 at_home() { lab sh -u alice n1 sh -ec "cd /dev/shm; $1" | xargs; }
 
 kinds() { # NODE
