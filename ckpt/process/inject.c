@@ -24,7 +24,6 @@
 #include "ckpt/process/thread_stop.h"
 #include "common/array.h"
 #include "common/cleanup.h"
-#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -41,7 +40,7 @@
 #define I386_RT_SIGACTION 174
 #define CALL_STOP (SIGTRAP | 0x80)
 #define ENTRY_TRIES 10
-#define ENTRY_MS 500
+#define ENTRY_NAP_MAX_USEC 150000 /* the naps add up to three times as much */
 
 static int match_vdso(void *ret, const struct proc_mapping *m)
 {
@@ -317,15 +316,16 @@ uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len)
 /* Runs the thread to its next stop. Interrupts it if changed code keeps it from making a call. */
 static int run_to_call(struct injection *in)
 {
-	const int64_t end_ms = clock_ms() + ENTRY_MS;
 	siginfo_t si = {0};
 	int stop;
 
 	if (ptrace(PTRACE_SYSCALL, in->tid, NULL, NULL) < 0)
 		return -errno;
-	while (waitid(P_PID, (id_t)in->tid, &si, WSTOPPED | WNOHANG | WNOWAIT | __WALL) == 0 &&
-	       !si.si_pid && clock_ms() < end_ms)
-		usleep(20);
+	for (useconds_t nap = 16; !si.si_pid && nap < ENTRY_NAP_MAX_USEC; nap += nap / 2) {
+		usleep(nap);
+		if (waitid(P_PID, (id_t)in->tid, &si, WSTOPPED | WNOHANG | WNOWAIT | __WALL) < 0)
+			break;
+	}
 	if (!si.si_pid)
 		(void)ptrace(PTRACE_INTERRUPT, in->tid, NULL, NULL);
 	stop = thread_wait(in->tid);
