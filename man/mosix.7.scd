@@ -326,6 +326,9 @@ WHAT A JOB SEES lists further calls that fail.
    background they can take input. *mosix-run* warns of that when the job moves or is saved. If such
    a session has several process groups, the job moves only on request or when it must. The job's
    own terminal is not affected.
+|  Is saved while a signal has stopped it
+:  *poll*(2) or *nanosleep*(2) may fail with EINTR when it continues. If it has a caught signal
+   pending, the checkpoint can fail and lose that signal.
 |  Gets SIGTRAP from outside during a move or checkpoint
 :  criu needs that signal itself. The move or checkpoint can then fail, and in rare cases the
    process dies, even if it ignores or catches the signal.

@@ -62,7 +62,7 @@ int calls_continue_writes(const char *cgroup);
 int calls_thaw(const char *cgroup, struct call_waits *w);
 /*
  * Shortens the timeouts of the calls that image_fix_core() has set up to restart, and lets signals
- * interrupt them. Call it after a restore, before the first thaw.
+ * interrupt them. Call it after a restore or a dump, before the thaw.
  */
 int calls_shorten(const char *cgroup, struct call_waits *w);
 

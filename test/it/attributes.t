@@ -146,35 +146,52 @@ trap_on_older_node() {
 }
 try "such a job still moves to an older node, with a warning" trap_on_older_node
 
-# The kernel queues an ignored signal while criu traces the process.
-ignored_during_dump() {
-	local id
+signalled_during_dump() { # CALL SIGNAL...: starts a job that waits in CALL, ignores HUP and catches USR1
 	needs_fail_points
 	job_dir quiet
-	lab push n1 - "$job_base/work/quiet/job.c" <<-'C'
+	lab push n1 - "$job_base/work/quiet/job.c" <<-C
 		#include <poll.h>
+		#include <signal.h>
 		#include <stdio.h>
+		#include <unistd.h>
+		static void nothing(int number) {}
 		int main(void)
 		{
+			signal(SIGHUP, SIG_IGN);
+			signal(SIGUSR1, nothing);
 			puts("all");
-			return fflush(stdout) || poll(0, 0, -1);
+			for (; fflush(stdout) == 0; puts("interrupted"))
+				$1;
 		}
 	C
 	lab sh -u "$job_user" n1 gcc -o work/quiet/quiet work/quiet/job.c
-	job_start quiet -n n1 -- "env --ignore-signal=HUP ./quiet"
+	job_start quiet -n n1 -- ./quiet
 	wait_for 20 shown quiet
-	id=$(job_id quiet)
 	test_number ckpt/frozen-again pause n1
-	lab sh -u "$job_user" n1 mosixctl checkpoint "$id" work/quiet/saved &
+	lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id quiet)" work/quiet/saved &
 	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.frozen-again.reached
-	lab sh n1 sh -c 'pkill -HUP -x quiet && pkill -WINCH -x quiet && rm /run/mosix-fail/ckpt.frozen-again*'
+	# mosix-run has the same name, and is older.
+	lab sh n1 sh -ec 'for signal; do pkill -$signal -nx quiet; done; rm /run/mosix-fail/ckpt.frozen-again*' sh "${@:2}"
 	wait $!
-	job_move quiet n2
-	lab sh n1 mosixctl kill "$id"
+}
+end_after_lines() { # COUNT
+	lab sh n1 mosixctl kill "$(job_id quiet)"
 	wait_for 10 job_ended quiet
-	assert_eq "$(lab sh n1 cat "$job_base/work/quiet/rc")" 143
+	assert_eq "$(job_lines quiet)" "$1"
+}
+# The kernel queues an ignored signal while criu traces the process.
+ignored_during_dump() {
+	signalled_during_dump 'poll(0, 0, -1)' HUP WINCH
+	job_move quiet n2
+	end_after_lines 1
+}
+caught_during_dump() {
+	signalled_during_dump 'pause()' USR1
+	wait_for 5 job_more_lines quiet 1
+	end_after_lines 2
 }
 try "ignored signals that arrive during a checkpoint interrupt no call" ignored_during_dump
+try "a caught one ends pause()" caught_during_dump
 
 # The program may not read the time stamp counter, so it uses no clock.
 restrictions() {

@@ -100,6 +100,7 @@ static struct {
 	struct known_disks disks;
 	struct own_terminals terminals;
 	struct own_settings settings;
+	bool has_begun_dump;                   /* since the last freeze */
 	bool lacks_updated_files, lacks_locks; /* see struct engine_dump */
 	int pledges;                           /* the connection of lock_outcome_bind(), or -1 */
 } source = {.pledges = -1};
@@ -863,6 +864,7 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.terminals = &source.terminals;
 	d.carried = source.found.carried.files;
 	d.carried_count = source.found.carried.count;
+	source.has_begun_dump = true;
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot start the dump");
@@ -937,16 +939,26 @@ static void tidy_up(struct guest *g, const struct guest_event *ev)
 			 jobid_str(g->copy.job).s, strerror(-r));
 }
 
-static void thaw_job(struct guest *g, const struct guest_event *ev)
+/* A dump changes the original too. */
+static void undo_dump(struct guest *g)
 {
-	int r;
-
 	if (!own_terminals_put_back(&source.terminals))
 		daemon_tell_user(g->daemon,
 				 "criu was interrupted, so a terminal that the job has made may "
 				 "have lost unread data, or changed their order");
 	if (own_settings_put_back(&source.settings, g->copy.cgroup, FREEZE_MS) < 0)
 		daemon_tell_user(g->daemon, "a process may have stopped ignoring SIGTRAP");
+	/* criu has put waiting threads before their calls, where a signal would not end those. */
+	if (source.has_begun_dump)
+		(void)calls_shorten(g->copy.cgroup, &(struct call_waits){0});
+	source.has_begun_dump = false;
+}
+
+static void thaw_job(struct guest *g, const struct guest_event *ev)
+{
+	int r;
+
+	undo_dump(g);
 	lock_outcome_keep(&source.pledges);
 	network_run(g->network);
 	travel_end(g->travel);
