@@ -566,7 +566,7 @@ with the job, and are never free during the move.
 
 # REQUIREMENTS
 
-MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or newer.
+MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or 4.2.
 _doc/manual/versions.md_ says which criu each kernel needs, what newer versions add, and what jobs
 lack on nodes with an older MOSIX.
 
