@@ -133,7 +133,7 @@ static const struct message_info table[] = {
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  FROM_USER),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),
 	ROW(JOB_ENDED,           D(job_ended),           SMALL,       0,          TO_USER),
-	ROW(JOB_ENDED_ACK,       D(guest_ref),           SMALL,       0,          FROM_USER),
+	ROW(JOB_ENDED_ACK,       D(job_ended),           SMALL,       0,          FROM_USER),
 	ROW(DEPUTY_HELLO,        D(deputy_hello),        SMALL,       FROM_USER,  0),
 	ROW(JOB_SIGNAL,          D(guest_signal),        SMALL,       0,          FROM_USER),
 	ROW(JOB_MOVED,           D(job_moved),           SMALL,       0,          TO_USER),

@@ -116,7 +116,7 @@ lab_up_or_end() {
 # leftover_jobs: lists the job and guest records on all nodes
 leftover_jobs() { each_node_up find /run/mosix/jobs /run/mosix/guests -type f 2>/dev/null; }
 # end_jobs_of USER: kills the user's jobs on all nodes, and waits for their end
-end_jobs_of() { each_node_up sh -c "mosixctl kill -KILL --user $1; timeout 30 mosixctl wait --user $1" >/dev/null 2>&1; }
+end_jobs_of() { each_node_up sh -c "mosixctl kill -KILL --user $1; timeout 30 mosixctl wait --user $1; [ \$? != 124 ]" >/dev/null 2>&1; }
 # no_link_down: succeeds if no running mosixd reports a link as down
 no_link_down() { [[ $(each_node_up mosixctl nodes --json) != *'"up": false'* ]]; }
 
