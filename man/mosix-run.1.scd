@@ -160,8 +160,8 @@ Options end at _PROGRAM_.
 	SIGKILL 10 seconds later. They get that time even if the program dies at once. The time in
 	which it waits, is frozen or is parked does not count. _TIME_ has the suffix *s*, *m*, *h*,
 	*d* or *w*, several as in _1h30m_, or one of Slurm's forms _M_:_S_, _H_:_M_:_S_ and
-	_D_-_H_[:_M_[:_S_]]. A plain number means seconds, not minutes as in Slurm, and draws a
-	warning.
+	_D_-_H_[:_M_[:_S_]]. A fraction needs its suffix. A plain whole number means seconds, not
+	minutes as in Slurm, and draws a warning.
 
 *--on-end* _COMMAND_
 	Run _COMMAND_ with *sh -c* when the job has ended, is lost, or is killed while it waits;

@@ -18,7 +18,8 @@ may have up to 1 MiB.
 
 Sizes, times and rates may have a unit: _512M_, _16G_ or _1.5 GiB_ (all powers of 1024); _500ms_,
 _90s_, _2m_, _1h30m_ or _1d_; _100M_ or _1 Gbit/s_; _50%_. A number without one is in the unit that is
-given below, and each value must come to a whole number of that unit.
+given below, and each value must come to a whole number of that unit. _16.000M_ is refused, because
+it could be sixteen or sixteen thousand.
 
 After a change, run *mosixctl config check* and *systemctl reload mosixd*. After an error the old
 settings stay, and *systemctl status mosixd* shows the line.

@@ -34,11 +34,16 @@ bool size_parse(double *ret, const char *text, const char **ret_end)
 {
 	char word[64], *end;
 
-	(void)strtod(text, &end);
-	while (isalpha((unsigned char)*end))
-		end++;
-	if (snprintf(word, sizeof(word), "%.*s", (int)(end - text), text) >= (int)sizeof(word) ||
-	    (!ret_end && *end) || !quantity_parse(word, QUANTITY_MIB, 0, DBL_MAX, ret))
+	*ret = strtod(text, &end);
+	if (isalpha((unsigned char)*end)) {
+		while (isalpha((unsigned char)*end))
+			end++;
+		if (snprintf(word, sizeof(word), "%.*s", (int)(end - text), text) >=
+			    (int)sizeof(word) ||
+		    !quantity_parse(word, QUANTITY_MIB, 0, DBL_MAX, ret))
+			return false;
+	}
+	if (end == text || (!ret_end && *end) || !isfinite(*ret) || *ret < 0)
 		return false;
 	if (ret_end)
 		*ret_end = end;

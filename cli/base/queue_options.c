@@ -68,7 +68,8 @@ static uint64_t parse_size(struct argp_state *state, const char *text)
 	double mib = 0;
 
 	if (!quantity_parse(text, QUANTITY_MIB, 1.0 / 1024, (double)(UINT64_MAX >> 20), &mib))
-		argp_error(state, "'%s' is not a memory size: write it like 512, 512M or 2G", text);
+		argp_error(state, "'%s' is not a memory size: write it like 512, 512M or 1.5G",
+			   text);
 	return (uint64_t)(mib * (1 << 20));
 }
 
@@ -106,17 +107,17 @@ static uint32_t parse_time_limit(struct argp_state *state, const char *text)
 	if (!quantity_parse(text, QUANTITY_SECONDS, 1, UINT32_MAX, &seconds))
 		seconds = queue_clock_time_seconds(text);
 	if (seconds < 1 || seconds > UINT32_MAX)
-		argp_error(
-			state,
-			"'%s' is not a time of a second or more: write it like 90s, 2h or 1:30:00",
-			text);
-	if (number_parse_lax(text, 1, UINT32_MAX) > 0)
+		argp_error(state,
+			   "'%s' is not a time of a second or more: write it like 90s, 1.5h or "
+			   "1:30:00",
+			   text);
+	if (!text[strspn(text, "0123456789 ")])
 		argp_failure(
 			state, 0, 0,
 			"the time limit %.0f means seconds, not minutes as in Slurm; write %.0fs "
 			"or %.0fm",
 			seconds, seconds, seconds);
-	return (uint32_t)seconds;
+	return (uint32_t)seconds + (seconds > (uint32_t)seconds);
 }
 
 static uint32_t parse_cpus(struct argp_state *state, const char *text)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "cli/base/moment.h"
 #include "cli/base/typed_list.h"
 #include "cli/slurm/command.h"
 #include "cli/slurm/fields.h"
@@ -105,7 +106,7 @@ static void print_line(const struct column *columns, const struct slurm_job *j, 
 
 static time_t read_moment(const char *text)
 {
-	const time_t t = moment_parse(text, time(NULL));
+	const time_t t = moment_parse(text, time(NULL), MOMENT_SLURM);
 
 	if (t < 0)
 		fail("'%s' is no time; write it like 2027-01-31T12:00 or now-2days", text);

@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "cli/base/signal_name.h"
 #include "cli/slurm/command.h"
 #include "cli/slurm/job_list.h"
 #include "cli/slurm/values.h"

@@ -9,6 +9,7 @@
 
 #include "cli/base/node_list.h"
 #include "cli/base/queue_options.h"
+#include "cli/base/signal_name.h"
 #include "cli/base/task_list.h"
 #include "cli/run/deputy.h"
 #include "cli/slurm/command.h"

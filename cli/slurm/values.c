@@ -2,12 +2,10 @@
 /* Reads and writes values in Slurm's notation; see values.h. */
 #include "cli/slurm/values.h"
 
-#include <signal.h>
 #include <strings.h>
 #include <sys/param.h>
 
 #include "cli/base/queue_options.h"
-#include "common/array.h"
 #include "common/number.h"
 
 #define HOST_BYTES_MAX 255
@@ -51,65 +49,6 @@ int64_t time_limit_parse(const char *text)
 	    !strcmp(text, "-1") || (*text == '0' && !text[strspn(text, "0:-")]))
 		return 0;
 	return seconds >= 1 && seconds <= INT32_MAX ? roundup((int64_t)seconds, 60) : -1;
-}
-
-/* Reads what follows "now". */
-static time_t relative_moment(const char *text, time_t now)
-{
-	static const struct {
-		const char *name;
-		time_t seconds;
-	} units[] = {
-		{"seconds", 1},  {"minutes", 60},   {"hours", 3600},
-		{"days", 86400}, {"weeks", 604800},
-	};
-	const char sign = *text++;
-	uint64_t n;
-
-	if (!sign)
-		return now;
-	if ((sign != '-' && sign != '+') || !number_take(&text, 10, &n) || n > INT32_MAX)
-		return -1;
-	for (size_t i = 0; i < ARRAY_SIZE(units); i++)
-		if (!strncasecmp(text, units[i].name, strlen(text)))
-			return MAX(0, now + (sign == '-' ? -1 : 1) * (time_t)n * units[i].seconds);
-	return -1;
-}
-
-time_t moment_parse(const char *text, time_t now)
-{
-	static const char *const forms[] = {
-		"%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d", "%m/%d/%y", "%m/%d",
-		"%H:%M:%S",          "%H:%M",          "today",    "midnight"};
-
-	if (!strncasecmp(text, "now", 3))
-		return relative_moment(text + 3, now);
-	for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
-		const char *rest;
-		struct tm tm;
-
-		localtime_r(&now, &tm);
-		tm.tm_hour = tm.tm_min = tm.tm_sec = 0;
-		tm.tm_isdst = -1;
-		rest = strptime(text, forms[i], &tm);
-		if (rest && !*rest)
-			return mktime(&tm);
-	}
-	return -1;
-}
-
-int signal_parse(const char *text)
-{
-	const int64_t n = number_parse(text, 1, SIGRTMAX);
-
-	if (n > 0)
-		return (int)n;
-	if (!strncasecmp(text, "SIG", 3))
-		text += 3;
-	for (int s = 1; s < SIGRTMIN; s++)
-		if (sigabbrev_np(s) && !strcasecmp(sigabbrev_np(s), text))
-			return s;
-	return 0;
 }
 
 /* Writes the hosts of the first element of @rest, each after the @len bytes in @name. */

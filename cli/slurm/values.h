@@ -6,7 +6,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "common/job_id.h"
 
@@ -27,10 +26,6 @@ bool range_take(const char **text, uint32_t *ret_first, uint32_t *ret_last);
 
 /* Returns seconds in whole minutes, 0 for no limit, or -1. */
 int64_t time_limit_parse(const char *text);
-/* Reads "now-2days", "2027-01-31T12:00", "12:00" and the like. Returns -1 for anything else. */
-time_t moment_parse(const char *text, time_t now);
-/* Returns the signal with that name or number, or 0. */
-int signal_parse(const char *text);
 
 /* Writes a line for each host of a list like "n[01-03,7],big". Returns false if it is no list. */
 bool hosts_write(FILE *f, const char *list);

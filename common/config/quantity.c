@@ -2,8 +2,6 @@
 /* Parses numbers with units; see quantity.h. */
 #include "common/config/quantity.h"
 
-#include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -46,10 +44,14 @@ static const struct {
 	const char *name;
 	const struct spelling *spellings;
 	double value;
+	bool takes_bare_fraction;
 } units[] = {
-	[QUANTITY_MIB] = {"MiB", sizes, 1 << 10},    [QUANTITY_SECONDS] = {"seconds", times, 1000},
-	[QUANTITY_MS] = {"milliseconds", times, 1},  [QUANTITY_MBIT] = {"Mbit/s", rates, 1},
-	[QUANTITY_PERCENT] = {"percent", shares, 1},
+	[QUANTITY_MIB] = {"MiB", sizes, 1 << 10, false},
+	[QUANTITY_SECONDS] = {"seconds", times, 1000, false},
+	[QUANTITY_INTERVAL] = {"seconds", times, 1000, true},
+	[QUANTITY_MS] = {"milliseconds", times, 1, false},
+	[QUANTITY_MBIT] = {"Mbit/s", rates, 1, false},
+	[QUANTITY_PERCENT] = {"percent", shares, 1, false},
 };
 
 /* Returns the value of the unit @word, or 0 if it is not among the spellings. */
@@ -62,45 +64,71 @@ static double find_spelling(const struct spelling *s, const char *word, size_t l
 	return 0;
 }
 
-/* Reads a number and its unit. *ret_unit is the unit's value, or 0 if the text ends without one. */
-static bool take_term(const char **text, const struct spelling *spellings, double *ret_number,
-		      double *ret_unit)
+/* The number is digits / divisor, so that "1.1h" makes exactly 3960 seconds. */
+struct term {
+	double digits, divisor;
+	double unit; /* 0 if the text ends without one */
+};
+
+static bool take_term(const char **text, const struct spelling *spellings, struct term *ret)
 {
-	char *end;
+	const char *p = *text + strspn(*text, BLANKS);
+	const size_t whole = strspn(p, DIGITS);
+	const size_t decimals = p[whole] == '.' ? strspn(p + whole + 1, DIGITS) : 0;
 	size_t len;
 
-	*ret_number = strtod(*text, &end);
-	if (end == *text)
+	/* "16.000" is sixteen to some people, and sixteen thousand to others. */
+	if (whole + decimals == 0 || (decimals == 3 && whole >= 1 && whole <= 3 && *p != '0'))
 		return false;
-	end += strspn(end, BLANKS);
-	len = strcspn(end, BLANKS DIGITS);
-	*ret_unit = find_spelling(spellings, end, len);
-	*text = end + len + strspn(end + len, BLANKS);
-	return *ret_unit > 0 || !*end;
+	*ret = (struct term){.divisor = 1};
+	for (size_t i = 0; i < whole + decimals; i++) {
+		p += i == whole;
+		ret->digits = 10 * ret->digits + (*p++ - '0');
+		ret->divisor *= i < whole ? 1 : 10;
+	}
+	p += strspn(p, BLANKS);
+	len = strcspn(p, BLANKS DIGITS);
+	ret->unit = find_spelling(spellings, p, len);
+	*text = p + len + strspn(p + len, BLANKS);
+	return ret->unit > 0 || !*p;
 }
 
 bool quantity_parse(const char *text, enum quantity_unit unit, double min, double max, double *ret)
 {
 	const struct spelling *spellings = units[unit].spellings;
-	double number, value;
+	const double base = units[unit].value;
+	double number;
+	struct term t;
 
-	if (!take_term(&text, spellings, &number, &value))
+	if (!take_term(&text, spellings, &t))
 		return false;
-	if (value > 0)
-		number = number * value / units[unit].value;
+	/* A user who types "1.5" rarely means seconds or MiB. */
+	if (t.unit <= 0 && t.divisor > 1 && !units[unit].takes_bare_fraction)
+		return false;
+	number = t.digits * (t.unit > 0 ? t.unit : base) / (t.divisor * base);
 	/* A time may go on in ever smaller units. "1h30" is refused: 30 could be either. */
 	while (*text) {
-		const double larger = value;
-		double more;
+		const double larger = t.unit;
 
-		if (spellings != times || number < 0 || !isdigit((unsigned char)*text) ||
-		    !take_term(&text, spellings, &more, &value) || value <= 0 || value >= larger)
+		if (spellings != times || !take_term(&text, spellings, &t) || t.unit <= 0 ||
+		    t.unit >= larger)
 			return false;
-		number += more * value / units[unit].value;
+		number += t.digits * t.unit / (t.divisor * base);
 	}
-	if (!(number >= min && number <= max)) /* also refuses "nan" */
+	if (!(number >= min && number <= max)) /* too many digits give "nan" */
 		return false;
 	*ret = number;
+	return true;
+}
+
+bool quantity_parse_whole(const char *text, enum quantity_unit unit, uint32_t min, uint32_t max,
+			  uint32_t *ret)
+{
+	double number;
+
+	if (!quantity_parse(text, unit, min, max, &number) || number > (uint32_t)number)
+		return false;
+	*ret = (uint32_t)number;
 	return true;
 }
 

@@ -71,29 +71,12 @@ static int parse_number(const char *text, uint32_t min, uint32_t max, uint32_t *
 	return v >= 0;
 }
 
-/*
- * Parses a number with a unit. It must make a whole number of @k->unit, because rounding could
- * turn a small limit into 0, which means none.
- */
-static bool parse_quantity(const char *text, const struct key *k, uint32_t *ret)
-{
-	const char *unit = text + strspn(text, "0123456789.");
-	double v, error;
-
-	/* "1.000" is one to some people and a thousand to others. */
-	if (!k->unit || unit == text || !*unit ||
-	    !quantity_parse(text, k->unit, k->min, k->max, &v))
-		return false;
-	*ret = (uint32_t)(v + 0.5);
-	error = v > *ret ? v - *ret : *ret - v;
-	return error <= v * 1e-12;
-}
-
 static int set_u32(struct reader *r, const struct key *k, const char *value)
 {
 	uint32_t v;
 
-	if (!parse_number(value, k->min, k->max, &v) && !parse_quantity(value, k, &v))
+	if (k->unit ? !quantity_parse_whole(value, k->unit, k->min, k->max, &v)
+		    : !parse_number(value, k->min, k->max, &v))
 		return conf_fail(r, "%s must be a number from %u to %u%s%s: %s", k->name, k->min,
 				 k->max, k->unit ? ", in " : "",
 				 k->unit ? quantity_name(k->unit) : "", value);

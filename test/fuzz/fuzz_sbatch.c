@@ -5,9 +5,12 @@
 #include <signal.h>
 #include <string.h>
 
+#include "cli/base/moment.h"
+#include "cli/base/signal_name.h"
 #include "cli/slurm/directives.h"
 #include "cli/slurm/values.h"
 #include "common/cleanup.h"
+#include "common/config/quantity.h"
 
 static void read_value(FILE *sink, const char *word)
 {
@@ -18,7 +21,8 @@ static void read_value(FILE *sink, const char *word)
 	fuzz_check(!job || id_of_job(job) == strtoull(word, NULL, 10));
 	fuzz_check(time_limit_parse(word) == -1 || time_limit_parse(word) % 60 == 0);
 	fuzz_check(signal_parse(word) <= SIGRTMAX);
-	(void)moment_parse(word, 1800000000);
+	(void)moment_parse(word, 1800000000, MOMENT_SLURM);
+	(void)quantity_parse_whole(word, QUANTITY_MIB, 0, UINT32_MAX, &(uint32_t){0});
 	(void)hosts_write(sink, word);
 	file_name_write(sink, word, &facts);
 }

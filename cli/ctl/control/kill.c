@@ -3,34 +3,10 @@
 #include <signal.h>
 #include <string.h>
 
+#include "cli/base/signal_name.h"
 #include "cli/ctl/control/commands.h"
 #include "cli/ctl/control/steering.h"
 #include "cli/ctl/core/errors.h"
-#include "common/number.h"
-
-/* Parses "TERM", "SIGTERM", "15" or "RTMIN+2". Returns 0 if @text is not a signal. */
-static int signal_number(const char *text)
-{
-	int64_t n = number_parse_lax(text, 1, SIGRTMAX);
-
-	if (n > 0)
-		return (int)n;
-	if (!strncmp(text, "SIG", 3))
-		text += 3;
-	if (!strcmp(text, "RTMIN") || !strcmp(text, "RTMIN-0"))
-		return SIGRTMIN;
-	if (!strncmp(text, "RTMIN", 5)) {
-		n = number_parse_lax(text + 5, 0, SIGRTMAX - SIGRTMIN);
-		return n < 0 ? 0 : (int)(SIGRTMIN + n);
-	}
-	for (int s = 1; s < SIGRTMIN; s++) {
-		const char *name = sigabbrev_np(s);
-
-		if (name && !strcmp(name, text))
-			return s;
-	}
-	return 0;
-}
 
 int ctl_kill(struct ctl *ctl)
 {
@@ -42,7 +18,7 @@ int ctl_kill(struct ctl *ctl)
 
 		if (!strcmp(name, "s") && ctl->argc > 1)
 			name = ctl->argv[i++];
-		sig = signal_number(name);
+		sig = signal_parse(name);
 		if (!sig)
 			return ctl_usage("there is no signal '%s'", name);
 	}

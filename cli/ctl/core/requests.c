@@ -126,7 +126,7 @@ int ctl_parse_seconds(const char *text, int *ret_ms)
 
 	if (!text)
 		return 0;
-	if (!quantity_parse(text, QUANTITY_SECONDS, 0.1, 86400, &v))
+	if (!quantity_parse(text, QUANTITY_INTERVAL, 0.1, 86400, &v))
 		return ctl_usage("'%s' is not a number of seconds from 0.1 to 86400", text);
 	*ret_ms = (int)(v * 1000);
 	return 0;

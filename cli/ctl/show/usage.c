@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "cli/base/human.h"
+#include "cli/base/moment.h"
 #include "cli/base/table.h"
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/output.h"
@@ -11,7 +12,6 @@
 #include "cli/ctl/rows/cluster_jobs.h"
 #include "cli/ctl/rows/job_fields.h"
 #include "cli/ctl/show/commands.h"
-#include "cli/ctl/show/past_time.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
@@ -72,9 +72,9 @@ static int parse_key(const char *word, Mosix__UsageQuery *q)
 	return 0;
 }
 
-static int parse_time(const char *text, bool to_end, uint64_t *ret)
+static int parse_time(const char *text, enum moment_kind kind, uint64_t *ret)
 {
-	const time_t when = text ? past_time_parse(text, time(NULL), to_end) : 0;
+	const time_t when = text ? moment_parse(text, time(NULL), kind) : 0;
 
 	if (when < 0)
 		return ctl_usage(
@@ -96,9 +96,9 @@ static int parse_query(const struct ctl *ctl, Mosix__UsageQuery *q)
 		status = parse_key(strsep(&rest, ","), q);
 	q->has_since = q->has_until = true;
 	if (!status)
-		status = parse_time(ctl->since, false, &q->since);
+		status = parse_time(ctl->since, MOMENT_START, &q->since);
 	if (!status)
-		status = parse_time(ctl->until, true, &q->until);
+		status = parse_time(ctl->until, MOMENT_END, &q->until);
 	if (!status && ctl->until && q->since >= q->until)
 		return ctl_usage("--since must be earlier than --until");
 	return status;

@@ -127,7 +127,8 @@ def options():
     queue = spec(*"--cpus 3 --priority -100 --retry 2 --after 1.1,1.2 -q --after".split(), "1.3\t1.4\r\n")["queue"]
     assert queue == dict(cpus=3, priority=-100, retries=2, after=[HOME + n for n in (1, 2, 3, 4)])
     for text, seconds in {"90": 90, "1.5h": 5400, "30:05": 1805, "1:30:09": 5409, "2-1": 176400, "1-0:30": 88200,
-                          "1-01:01:01": 90061, "1h30m": 5400, "2 h 5 min": 7500, "1w1d1h1m1s\n": 694861}.items():
+                          "1-01:01:01": 90061, "1h30m": 5400, "1.1h": 3960, "1.5s": 2,
+                          "2 h 5 min": 7500, "1w1d1h1m1s\n": 694861}.items():
         assert spec("--time-limit", text)["time_limit"] == seconds, text
     for text, size in {"0.5Gi": 1 << 29, "3\tmi": 3 << 20, "4gb": 1 << 32}.items():
         assert spec("-m", text)["memory_hint"] == size, text
@@ -135,11 +136,12 @@ def options():
 
 
 def wrong_options():
-    times = "0 0:00 1: :1 1:1:1:1 1-1:1:1:1 1:1-1 -1 99999-0 1:3m 1h30 30m1h 1h1h 1h-5m 1x5m".split()
+    times = "0 0:00 1: :1 1:1:1:1 1-1:1:1:1 1:1-1 -1 99999-0 1:3m 1h30 30m1h 1h1h 1h-5m 1x5m 1.5 2.0 1.500h 1e3 0x10".split()
+    sizes = "1G512M 16.000 16.000M 0.5 1,5G 1e3 0x10 inf".split()
     shared = [("--cpus 2", "need --queue"), ("--priority 0", "need --queue"), ("--after 1.1", "need --queue"),
               ("-q --cpus 0", "from 1 to"), ("-q --priority -101", "-100 to 100"), ("-q --after=", "like 1.17"),
               ("-q --after 1.1,7", "not '7'"), ("-q --after " + "1.1," * 1001, "1000 jobs"), ("--on-end=", "a command"),
-              ("-m 1G512M", "not a memory size"), ("-q --after ,", "like 1.17"),
+              ("-q --after ,", "like 1.17"), *[("-m " + m, "not a memory size") for m in sizes],
               ("-q --detach --retry 101", "100")] + [("--time-limit " + t, "not a time") for t in times]
     for program, cases in ((RUN, [("-d --retry 1", "needs --queue"), ("-q --retry 1", "needs --detach"),
                                   ("-qd --retry 1 --recover --checkpoint-every 9", "--retry excludes"),

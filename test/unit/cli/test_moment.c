@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the times of --since and --until (cli/ctl/show/past_time.h). */
-#include "cli/ctl/show/past_time.h"
+/* Tests the reading of dates and times (cli/base/moment.h). */
+#include "cli/base/moment.h"
 #include "common/array.h"
 #include "test/unit/harness.h"
 
-static const char *parse(const char *text, bool to_end)
+static const char *parse(const char *text, enum moment_kind kind)
 {
-	const time_t when = past_time_parse(text, 1798795800, to_end);
+	const time_t when = moment_parse(text, 1798795800, kind);
 	static char buf[32];
 	struct tm tm;
 
@@ -30,6 +30,9 @@ static void test_times(void **state)
 		{"1w1d 2h ago", "2026-12-24 08:30"},
 		{"3 days ago", "2026-12-29 10:30"},
 		{"2 weeks", "2026-12-18 10:30"},
+		{"now-2days", "2026-12-30 10:30"},
+		{"NOW+90", "2027-01-01 10:31"},
+		{"now-2months", "none"},
 		{"", "none"},
 		{"7", "none"},
 		{"-7d", "none"},
@@ -42,9 +45,13 @@ static void test_times(void **state)
 	setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
 	tzset();
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		assert_string_equal(parse(cases[i][0], false), cases[i][1]);
-		assert_string_equal(parse(cases[i][0], true), cases[i][cases[i][2] ? 2 : 1]);
+		assert_string_equal(parse(cases[i][0], MOMENT_START), cases[i][1]);
+		assert_string_equal(parse(cases[i][0], MOMENT_SLURM), cases[i][1]);
+		assert_string_equal(parse(cases[i][0], MOMENT_END), cases[i][cases[i][2] ? 2 : 1]);
 	}
+	assert_string_equal(parse("12/01/26", MOMENT_SLURM), "2026-12-01 00:00");
+	assert_string_equal(parse("02/30", MOMENT_SLURM), "none");
+	assert_string_equal(parse("12/01/26", MOMENT_START), "none");
 }
 
 int main(void)

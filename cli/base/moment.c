@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Parses dates, and times before now; see past_time.h. */
-#include "cli/ctl/show/past_time.h"
+/* Parses dates, and times before now; see moment.h. */
+#include "cli/base/moment.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
+#include <sys/param.h>
 
 #include "common/array.h"
 #include "common/config/quantity.h"
@@ -35,6 +37,19 @@ static time_t parse_ago(const char *text, time_t now)
 	return now - (time_t)seconds;
 }
 
+/* Reads what follows "now". */
+static time_t parse_offset(const char *text, time_t now)
+{
+	double seconds;
+
+	if (!*text)
+		return now;
+	if ((*text != '-' && *text != '+') ||
+	    !quantity_parse(text + 1, QUANTITY_SECONDS, 0, UINT32_MAX, &seconds))
+		return -1;
+	return MAX(0, now + (time_t)(*text == '-' ? -seconds : seconds));
+}
+
 static bool is_real_date(struct tm tm)
 {
 	const int day = tm.tm_mday;
@@ -42,21 +57,27 @@ static bool is_real_date(struct tm tm)
 	return timegm(&tm) >= 0 && tm.tm_mday == day;
 }
 
-time_t past_time_parse(const char *text, time_t now, bool to_end)
+time_t moment_parse(const char *text, time_t now, enum moment_kind kind)
 {
 	static const struct {
 		const char *format;
 		int days, months; /* its length */
 		int days_ago;
 	} forms[] = {
-		{"today", 1, 0, 0}, {"yesterday", 1, 0, 1}, {"%Y-%m", 0, 1, 0},
-		{"%F", 1, 0, 0},    {"%F %R", 0, 0, 0},     {"%F %T", 0, 0, 0},
-		{"%FT%R", 0, 0, 0}, {"%FT%T", 0, 0, 0},     {"%R", 0, 0, 0},
+		{"today", 1, 0, 0}, {"yesterday", 1, 0, 1}, {"midnight", 0, 0, 0},
+		{"%Y-%m", 0, 1, 0}, {"%F", 1, 0, 0},        {"%F %R", 0, 0, 0},
+		{"%F %T", 0, 0, 0}, {"%FT%R", 0, 0, 0},     {"%FT%T", 0, 0, 0},
+		{"%R", 0, 0, 0},    {"%T", 0, 0, 0},        {"%m/%d", 1, 0, 0},
+		{"%D", 1, 0, 0},
 	};
+	const int to_end = kind == MOMENT_END;
 	struct tm today;
 
-	if (!strcmp(text, "now"))
-		return now;
+	/* Outside of Slurm's commands, "1/2" could be in January or in February. */
+	if (kind != MOMENT_SLURM && strchr(text, '/'))
+		return -1;
+	if (!strncasecmp(text, "now", 3))
+		return parse_offset(text + 3, now);
 	localtime_r(&now, &today);
 	for (size_t i = 0; i < ARRAY_SIZE(forms); i++) {
 		struct tm tm = {.tm_year = today.tm_year,
