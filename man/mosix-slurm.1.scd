@@ -78,6 +78,9 @@ node that has joined the cluster after its submission.
 *--wait*
 	For an array, *sbatch* exits as the first task that has failed.
 
+As in Slurm, a script or task makes the folder that *TMPDIR* names. If that fails, or the variable is
+unset, *TMPDIR* is _/tmp_.
+
 At the time limit, all processes get SIGTERM, and SIGKILL 10 seconds later; after *scancel* they have
 30 seconds. Once the script has ended, the others have only about 10. To give a program all 30, let
 the script *exec* it, or trap SIGTERM and *wait*.

@@ -218,6 +218,7 @@ static _Noreturn void become_task(const struct step *s, const struct task *t)
 	const struct job_files files = files_of(s, t);
 
 	job_files_redirect(&files, &t->facts);
+	job_tmpdir_prepare();
 	set_variable("SLURM_PROCID", "%u", t->facts.task);
 	set_variable("SLURM_LOCALID", "%u", t->local_id);
 	set_variable("SLURM_NODEID", "%u", t->facts.node);

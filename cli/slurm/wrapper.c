@@ -136,6 +136,18 @@ void job_files_redirect(const struct job_files *files, const struct name_facts *
 		redirect(STDIN_FILENO, job_file_name(files->input, facts), O_RDONLY);
 }
 
+void job_tmpdir_prepare(void)
+{
+	const char *dir = variable_text("TMPDIR");
+
+	if (*dir && (mkdir(dir, 0700) == 0 || errno == EEXIST) &&
+	    access(text_of("%s/.", dir), W_OK | X_OK) == 0)
+		return;
+	if (*dir)
+		say("error: cannot use TMPDIR %s: %s; setting it to /tmp", dir, strerror(errno));
+	set_variable("TMPDIR", "/tmp");
+}
+
 /* A file in memory moves with the job, and leaves nothing behind. Returns its descriptor. */
 static int make_file(const char *name)
 {
@@ -291,6 +303,7 @@ int wrapper_main(int argc, char **argv)
 	}
 	facts = job_facts();
 	job_files_redirect(&files, &facts);
+	job_tmpdir_prepare();
 	set_variable(WRAPPER_STEPS, "%s", path_of(make_file("slurm_steps")));
 	argv[1] = store_script();
 	execv(argv[1], argv + 1);

@@ -36,5 +36,7 @@ struct name_facts job_facts(void);
 char *job_file_name(const char *pattern, const struct name_facts *facts);
 /* Puts the files on the standard descriptors. Without an error file, errors join the output. */
 void job_files_redirect(const struct job_files *files, const struct name_facts *facts);
+/* Makes the folder that TMPDIR names, or sets TMPDIR to /tmp. Scripts rely on `cd $TMPDIR`. */
+void job_tmpdir_prepare(void);
 
 #endif

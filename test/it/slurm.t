@@ -129,6 +129,17 @@ output_files() {
 }
 step "a job obeys sbatch's variables, and makes the directories of its output" output_files
 
+temporary_folder() {
+	local both='printenv TMPDIR; srun --export=NONE printenv TMPDIR'
+	sbatch -W -o log --wrap "$both"
+	shows "/tmp /tmp" cat log
+	shows /tmp TMPDIR= srun printenv TMPDIR
+	slurm sh -c 'TMPDIR=$PWD/new sbatch -W -o log --wrap "cd \$TMPDIR && touch made"; test -e new/made'
+	slurm TMPDIR=/etc/passwd sbatch -W -o log --wrap 'printenv TMPDIR'
+	assert_match "$(here cat log)" $'cannot use TMPDIR /etc/passwd: Not a directory.*\n/tmp$'
+}
+step "a script and its tasks always have a TMPDIR that exists" temporary_folder
+
 failed_dependency() {
 	local first second
 	first=$(sbatch --wrap 'exit 1')
