@@ -13,7 +13,8 @@ mosix-batch - run the lines of a file as jobs on the nodes of a cluster
 *mosix-batch* runs each line of _FILE_ with */bin/sh -c* as a separate job on the best node (see
 *mosix-run*(1)), several at a time. If _FILE_ is omitted or is *-*, it reads standard input. It
 skips empty lines and lines that begin with *#*, and reads all lines before it starts the first one.
-Lines may end in LF, CR LF or CR. To give a command a CR character, put it in quotes.
+Lines may end in LF, CR LF or CR. To give a command a CR character, put it in quotes. The input may
+have 10 million lines and 1 GiB, and each line must be shorter than 128 KiB.
 
 Jobs start in the current directory, with _/dev/null_ as standard input. When a job ends,
 *mosix-batch* copies the job's standard output and standard error in one piece to its own. On a

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads the input of mosix-batch and computes the hash that identifies each line in the state file.
- * Skips blank lines and comments, and refuses input that is not text or has too many lines.
+ * Skips blank lines and comments, and refuses input that is not text or is too large.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -12,8 +12,18 @@
 #include "cli/batch/batch.h"
 #include "cli/run/advice/pitfalls.h"
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/config/text_file.h"
+
+#define LINE_BYTES_MAX 131071u /* Linux passes no longer argument */
+#define INPUT_BYTES_MAX (1u << 30)
+
+struct input {
+	FILE *file;
+	char *text;
+	size_t size;   /* of text */
+	size_t bytes;  /* read so far */
+	size_t number; /* of the last line */
+};
 
 /* Counts how often a text has occurred so far. */
 struct seen {
@@ -145,22 +155,52 @@ const char *batch_input_file(const struct batch *b)
 	return b->opts.file && strcmp(b->opts.file, "-") != 0 ? b->opts.file : NULL;
 }
 
+/*
+ * Reads up to the next LF into in->text. Returns the length, 0 at the end of the input, or an
+ * error. Unlike getline(), this gives up on an endless line.
+ */
+static ssize_t read_to_lf(struct input *in, struct err *e)
+{
+	size_t len = 0, line_bytes = 0;
+
+	for (int c = 0; c != '\n' && (c = getc_unlocked(in->file)) != EOF;) {
+		if (ARRAY_RESERVE(in->text, in->size, len + 2) < 0)
+			return err_sys(e, -ENOMEM, "cannot read the lines");
+		in->text[len++] = (char)c;
+		in->text[len] = '\0';
+		if (!c) /* the caller refuses it */
+			break;
+		line_bytes = c == '\r' || c == '\n' ? 0 : line_bytes + 1;
+		if (line_bytes > LINE_BYTES_MAX)
+			return err_set(e, -E2BIG,
+				       "line %zu has more than %u bytes, which no shell can take: "
+				       "put it into a script",
+				       in->number + 1, LINE_BYTES_MAX);
+		if (++in->bytes > INPUT_BYTES_MAX)
+			return err_set(e, -E2BIG, "the lines have more than %u GiB: split them up",
+				       INPUT_BYTES_MAX >> 30);
+	}
+	return ferror(in->file) ? err_sys(e, -errno, "cannot read the lines") : (ssize_t)len;
+}
+
 int batch_read(struct batch *b, FILE *f, struct err *e)
 {
-	_cleanup_free_ char *text = NULL;
-	size_t size = 0, room = 0, number = 0;
+	struct input in = {.file = f};
+	size_t room = 0;
 	ssize_t n;
-	int r;
 
-	while ((n = getline(&text, &size, f)) >= 0) {
-		if (memchr(text, '\0', (size_t)n) || (!number && text_is_utf16(text, (size_t)n)))
-			return not_text_error(text, (size_t)n, number + 1, e);
-		r = add_lines(b, &room, trim_line(text, (size_t)n), &number, e);
-		if (r < 0)
-			return r;
+	while ((n = read_to_lf(&in, e)) > 0) {
+		if (!in.text[n - 1] || (!in.number && text_is_utf16(in.text, (size_t)n)))
+			n = not_text_error(in.text, (size_t)n, in.number + 1, e);
+		else
+			n = add_lines(b, &room, trim_line(in.text, (size_t)n), &in.number, e);
+		if (n < 0)
+			break;
 	}
-	r = ferror(f) ? -errno : set_hashes(b);
-	return r < 0 ? err_sys(e, r, "cannot read the lines") : 0;
+	free(in.text);
+	if (n == 0 && set_hashes(b) < 0)
+		return err_sys(e, -ENOMEM, "cannot read the lines");
+	return (int)n;
 }
 
 void batch_free_lines(struct batch *b)

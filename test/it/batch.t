@@ -32,6 +32,17 @@ line_ends() {
 }
 try "a CR ends a line, except within quotes" line_ends
 
+endless_input() {
+	local limited='ulimit -v 4000000;'
+	[ -z "$sanitizers" ] || limited=
+	assert_match "$(fails on_n1 sh -c "$limited { echo true; tr '\0' x </dev/zero; } | mosix-batch" 2>&1)" \
+		'line 2 has more than 131071 bytes'
+	assert_match "$(fails on_n1 sh -c "$limited mosix-batch /dev/zero" 2>&1)" 'line 1 is not text'
+	printf 'echo %0131066d\n' 0 | batch
+	assert_eq "$(wc -c <"$test_tmp/out")" 131067 "the output of the longest line"
+}
+try "an endless line is refused, and the longest one runs" endless_input
+
 empty_file() {
 	batch /dev/null
 	assert_match "$(cat "$test_tmp/err")" '/dev/null has no line to run'

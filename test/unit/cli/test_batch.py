@@ -204,7 +204,7 @@ def independent_lines():
         echo `echo \`date\`` ¦ awk '{ print $1 }' a | sort ¦ # cd a ¦ ##SBATCH -c 2 ¦ #$HOME is full ¦ echo $$?"""
     with Daemon() as d:
         for text in ("true\n%s\ntrue\n" % re.sub(r" ¦ |\n +", "\n", lines), ". ./job1\ncd a && . ./job2\n",
-                     "true\ncd a\n", "echo %s\ntrue\n" % ("$(" * 100000)):
+                     "true\ncd a\n", "echo %s\ntrue\n" % ("$(" * 65000)):
             d.write("lines", text)
             d.batch("-d", "lines")
 
