@@ -117,7 +117,8 @@ reload. While the user database does not answer, its last answer applies.
 
 *allow* = _USER_, *@*_GROUP_, ...
 	Only these users, and the members of these groups, may have jobs here. Give names or numbers.
-	Only its UID matches a user who has no account on this node. Default: everybody.
+	Put a name with blanks in quotes: *"@domain users"*. Only its UID matches a user who has no
+	account on this node. An empty list admits only root. Default: everybody.
 
 The other settings limit the combined resource use of each user's jobs on this node, whatever their
 home. Root is exempt. The limits cover the jobs that start or arrive here while at least one limit

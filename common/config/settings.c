@@ -26,7 +26,6 @@
 
 #define FILE_SIZE_MAX (1 << 20)
 #define KEYS_MAX 48
-#define USER_SEPARATORS ",; \t"
 
 struct reader {
 	const char *path;
@@ -253,28 +252,56 @@ static int set_same_trees(struct reader *r, const struct key *k, const char *val
 	return 0;
 }
 
-/* People mark a group with "@" as in limits.conf, or with "%" as in sudoers. */
+/* Copies one entry of [users] allow, without its quotes. Returns its end, or NULL. */
+static char *take_entry(const char **text, char *to, char *quote)
+{
+	const char *p = *text;
+	const char *const first = to;
+
+	for (; *p && *p != ',' && *p != ';'; p++) {
+		if (*quote ? *p == *quote : *p == '"' || *p == '\'') {
+			*quote = (char)(*quote ? 0 : *p);
+		} else if (*p == '\\' && p[1] == ' ') {
+			*to++ = *++p;
+		} else if (*p == ' ' && !*quote && ini_is_comment(p + 1)) {
+			p += strlen(p) - 1;
+		} else if (*p == ' ') {
+			if (to > first && to[-1] != CONF_BARE_BLANK)
+				*to++ = *quote ? ' ' : CONF_BARE_BLANK;
+		} else {
+			/* limits.conf marks a group with "@", and sudoers with "%". */
+			const bool begins = to == first || to[-1] == CONF_BARE_BLANK;
+
+			if (*p == '*' || *p == '!' ||
+			    (begins && strchr("@%", *p) && strchr(" ,;", p[1])))
+				return NULL;
+			*to++ = (char)(begins && *p == '%' ? '@' : *p);
+		}
+	}
+	while (to > first && (to[-1] == ' ' || to[-1] == CONF_BARE_BLANK))
+		to--;
+	*text = p + (*p != '\0');
+	return to;
+}
+
+/* Gets @value with its quotes and its comment, because each name may have quotes of its own. */
 static int set_allowed_users(struct reader *r, const struct key *k, const char *value)
 {
-	char *to = r->conf.allowed_users;
+	char *to = r->conf.allowed_users, quote = 0;
+	const char *p = ini_is_comment(value) ? "" : value;
 
-	if (strlen(value) >= sizeof(r->conf.allowed_users))
+	if (strlen(value) + 1 >= sizeof(r->conf.allowed_users))
 		return conf_fail(r, "%s is longer than %zu bytes: name a group instead, like @lab",
-				 k->name, sizeof(r->conf.allowed_users) - 1);
-	for (const char *p = value; *(p += strspn(p, USER_SEPARATORS));) {
-		const size_t len = strcspn(p, USER_SEPARATORS);
-
-		if (to > r->conf.allowed_users)
-			*to++ = ',';
-		memcpy(to, p, len);
-		if (*to == '%')
-			*to = '@';
-		if ((*to == '@' && len == 1) || strcspn(p, "*!\"'") < len)
-			return conf_fail(r, "%s must list users and groups, like alice, @lab: %s",
+				 k->name, sizeof(r->conf.allowed_users) - 2);
+	do {
+		to = take_entry(&p, to, &quote);
+		if (!to || (quote && !*p))
+			return conf_fail(r,
+					 "%s must list users and groups, like alice, @lab, "
+					 "\"@domain users\": %s",
 					 k->name, value);
-		to += len;
-		p += len;
-	}
+		*to++ = ',';
+	} while (*p);
 	*to = '\0';
 	return 0;
 }
@@ -436,24 +463,6 @@ static int unknown_key(const struct reader *r, const char *name)
 			 list_names(r->section, list, sizeof(list)));
 }
 
-static int set_value(struct reader *r, const char *name, const char *value)
-{
-	for (size_t i = 0; i < KEYS; i++) {
-		if (!r->section || strcmp(r->section, keys[i].section) != 0 ||
-		    !is_name(name, keys[i].name))
-			continue;
-		if (r->seen[i])
-			return conf_fail(
-				r,
-				"this is set a second time: %s (first in line %u: remove one of "
-				"them)",
-				name, r->seen[i]);
-		r->seen[i] = r->line;
-		return keys[i].set(r, &keys[i], value);
-	}
-	return unknown_key(r, name);
-}
-
 /*
  * Strips the quotes around a value and the comment after it. Returns NULL if other text follows the
  * closing quote.
@@ -474,6 +483,29 @@ static char *bare_value(char *value)
 		}
 	}
 	return text_trim(value);
+}
+
+static int set_value(struct reader *r, const char *name, char *value)
+{
+	for (size_t i = 0; i < KEYS; i++) {
+		if (!r->section || strcmp(r->section, keys[i].section) != 0 ||
+		    !is_name(name, keys[i].name))
+			continue;
+		if (r->seen[i])
+			return conf_fail(
+				r,
+				"this is set a second time: %s (first in line %u: remove one of "
+				"them)",
+				name, r->seen[i]);
+		r->seen[i] = r->line;
+		if (keys[i].set != set_allowed_users)
+			value = bare_value(value);
+		if (!value)
+			return conf_fail(
+				r, "unexpected text after the quotes: begin a comment with #");
+		return keys[i].set(r, &keys[i], value);
+	}
+	return unknown_key(r, name);
 }
 
 static int start_section(struct reader *r, const char *name, const char *rest)
@@ -497,7 +529,6 @@ static int start_section(struct reader *r, const char *name, const char *rest)
 static int read_line(struct reader *r, char *text)
 {
 	const struct ini_line line = ini_split(text);
-	const char *value;
 
 	if (line.kind == INI_NOTHING)
 		return 0;
@@ -507,10 +538,7 @@ static int read_line(struct reader *r, char *text)
 		return conf_fail(r, "neither [section] nor key = value: %s", line.name);
 	if (line.kind == INI_SECTION)
 		return start_section(r, line.name, text_trim(line.rest));
-	value = bare_value(text_trim(line.rest));
-	if (!value)
-		return conf_fail(r, "unexpected text after the quotes: begin a comment with #");
-	return set_value(r, line.name, value);
+	return set_value(r, line.name, text_trim(line.rest));
 }
 
 void conf_init(struct conf *c)

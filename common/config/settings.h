@@ -48,6 +48,12 @@ struct conf_seed {
 	uint16_t port;
 };
 
+/*
+ * In an entry of [users] allow, this stands for a blank outside of quotes. Such an entry is one
+ * name if the node knows that name, and otherwise a list of names.
+ */
+#define CONF_BARE_BLANK '\t'
+
 #define CONF_DEFAULT UINT32_MAX /* not set: the policy's default applies */
 
 /* Returns the default of [guests] max for a node with @cpus. */
@@ -63,7 +69,7 @@ struct conf {
 	bool owner_first;    /* [guests] owner_first: guests leave when local users need the node */
 	uint8_t guest_classes;    /* [guests] classes: bit c = accept jobs of class c */
 	bool strict_users;        /* [users] strict: see daemon/base/admission.h */
-	char allowed_users[4096]; /* [users] allow: names and @groups, between commas; "" = all */
+	char allowed_users[4096]; /* [users] allow: a comma ends each entry; "" = not set */
 	/* [users]: limits on all jobs of one user on this node together; 0 = no limit */
 	uint32_t user_memory;    /* memory: MiB */
 	uint32_t user_processes; /* processes */

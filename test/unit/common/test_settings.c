@@ -107,14 +107,39 @@ static void test_conf_units_and_words(void **state)
 		load_conf("[balance]\nresidency = 2m30s\nmemory_reserve = 0.5Gi\n", &c, &e), 0);
 	assert_int_equal(c.residency, 150);
 	assert_int_equal(c.memory_reserve, 512);
-	assert_int_equal(load_conf("[Users]\nAllow = alice,bob ,%lab  @x 1003,\n", &c, &e), 0);
-	assert_string_equal(c.allowed_users, "alice,bob,@lab,@x,1003");
-	assert_int_equal(load_conf("[users]\nallow = *\n", &c, &e), -EINVAL);
-	assert_int_equal(load_conf("[users]\nallow = @ lab\n", &c, &e), -EINVAL);
 	assert_int_equal(load_conf("[guests]\nclasses = All\n", &c, &e), 0);
 	assert_int_equal(c.guest_classes, 0xff);
 	assert_int_equal(load_conf("[guests]\nclasses = none\n", &c, &e), 0);
 	assert_int_equal(c.guest_classes, 0);
+}
+
+static void test_conf_allow(void **state)
+{
+	/* The value as typed, and as kept; NULL = refused. */
+	static const char *const cases[][2] = {
+		{"alice,bob ,%lab  @x 1003,", "alice,bob,@lab\t@x\t1003,"},
+		{"\"@domain users\"", "@domain users,"},
+		{"'%domain users', al # or 'bo", "@domain users,al,"},
+		{"@\"a b\"; %c\\ d ;e", "@a b,@c d,"},
+		{"\"alice, DOM\\bob\"", "alice,DOM\\bob,"},
+		{"", ","},
+		{"\"\"", ","},
+		{"# alice", ","},
+		{"*", NULL},
+		{"@ lab", NULL},
+		{"al, @", NULL},
+		{"\"@domain users", NULL},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct conf c;
+		char text[128];
+
+		snprintf(text, sizeof(text), "[Users]\nAllow = %s\n", cases[i][0]);
+		assert_int_equal(load_conf(text, &c, NULL), cases[i][1] ? 0 : -EINVAL);
+		if (cases[i][1])
+			assert_string_equal(c.allowed_users, cases[i][1]);
+	}
 }
 
 static void test_conf_seed_port(void **state)
@@ -576,6 +601,7 @@ int main(void)
 		cmocka_unit_test(test_conf_trees),
 		cmocka_unit_test(test_conf_tree_lists),
 		cmocka_unit_test(test_conf_units_and_words),
+		cmocka_unit_test(test_conf_allow),
 		cmocka_unit_test(test_conf_seed_port),
 		cmocka_unit_test(test_map_ranges),
 		cmocka_unit_test(test_conf_bad),
