@@ -706,7 +706,7 @@ def typed_lines():
 def pipeline_stop():
     with tempfile.TemporaryDirectory() as d, Terminal() as t:
         end = os.path.join(d, "end")
-        t.begin("run sh -c 'echo ready >&2; until [ -e %s ]; do sleep 0.05; done' | cat" % end)
+        t.begin("run bash -c 'echo ready >&2; until [ -e %s ]; do sleep 0.05; done' | cat" % end)
         t.expect("ready")
         t.type("\x1a")
         t.expect("Stopped.*\n.*" + t.PROMPT)
