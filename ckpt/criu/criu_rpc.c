@@ -26,6 +26,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/system/child.h"
 
@@ -358,7 +359,7 @@ int criu_ask_version(struct criu *c, uint32_t *ret, int timeout_ms)
 		return r;
 	if (ev.kind != CRIU_DONE || !ev.success || !ev.version)
 		return -EPROTO;
-	*ret = ev.version;
+	*ret = TEST_NUMBER("ckpt/criu-version", ev.version);
 	return 0;
 }
 
@@ -383,6 +384,9 @@ int criu_probe(struct criu *c, int timeout_ms, struct err *e)
 {
 	int r = criu_ask_version(c, &c->version, timeout_ms);
 
+	/* criu may have been replaced since mosixd has looked at it. */
+	if (r == 0 && criu_check_tested(c->version, e) < 0)
+		return -ENOTSUP;
 	if (r == 0)
 		r = probe_kernel(c, timeout_ms);
 	return r < 0 ? err_set(e, r, "Cannot start criu. Check that it is installed.") : 0;

@@ -13,6 +13,8 @@
 
 #define KERNEL_MIN 60700u  /* PAGEMAP_SCAN, statx of mount ids */
 #define CRIU_DEBIAN 40100u /* the criu of Debian 13 */
+/* Raise this only when the whole campaign has passed with a newer criu. */
+#define CRIU_TESTED 40200u
 
 const char *const criu_paths[CRIU_PATH_COUNT] = {"/usr/local/sbin/criu", "/usr/sbin/criu",
 						 "/usr/bin/criu", "/sbin/criu"};
@@ -52,6 +54,17 @@ static int parse_kernel_version(const char *kernel, uint32_t *ret)
 #define NEEDED_VERSION "criu %u.%u or later%s."
 #define WHERE " (the package criu of Debian 14, if this is Debian 13)"
 
+int criu_check_tested(uint32_t version, struct err *e)
+{
+	if (version / 100 <= CRIU_TESTED / 100)
+		return 0;
+	return err_set(e, -ENOTSUP,
+		       "Jobs cannot move here: criu %u.%u.%u " CRIU_IS_UNTESTED
+		       ", and might damage them; upgrade MOSIX, or install criu %u.%u as %s.",
+		       version / 10000, version / 100 % 100, version % 100, CRIU_TESTED / 10000,
+		       CRIU_TESTED / 100 % 100, criu_paths[0]);
+}
+
 int criu_usable(const char *kernel, uint32_t version, struct err *e)
 {
 	uint32_t k, need;
@@ -73,5 +86,5 @@ int criu_usable(const char *kernel, uint32_t version, struct err *e)
 			       "install " NEEDED_VERSION,
 			       version / 10000, version / 100 % 100, version % 100, kernel,
 			       need / 10000, need / 100 % 100, need > CRIU_DEBIAN ? WHERE : "");
-	return 0;
+	return criu_check_tested(version, e);
 }

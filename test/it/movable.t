@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks programs with unusual resources: those that can move do, and explain predicts which cannot.
-# wide: semaphores, worker pools, thread timers, unread datagrams, thread files, shared logs, criu's configuration
+# wide: semaphores, worker pools, thread timers, unread datagrams, thread files, shared logs, criu's version and configuration
 # time limit: 300 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -265,6 +265,23 @@ older_criu() {
 	restart_n2
 }
 try "jobs can leave a node with an older criu, but cannot move to it" older_criu
+
+# Until mosixd restarts it knows only the old version, so first the worker must refuse.
+newer_criu() {
+	local reason='criu 4.3.0 is newer than those that this MOSIX was tested with.*install criu 4.2'
+	job_dir untested
+	job_start untested -n n1 -- "sleep 1000"
+	test_number ckpt/criu-version 40300 n2
+	assert_match "$(fails lab sh n1 mosixctl migrate "$(job_id untested)" n2 2>&1)" "$reason"
+	restart_n2
+	assert_match "$(fails lab sh n1 mosixctl check 2>&1 | tr -s ' \n' ' ')" \
+		"jobs cannot move to or from n2.*$reason"
+	lab sh n2 rm -r /run/mosix-fail
+	restart_n2
+	job_move untested n2
+	lab sh n1 mosixctl kill "$(job_id untested)"
+}
+try "no job moves with a criu that is newer than the tested ones, and check says what to do" newer_criu
 
 # The administrator also uses criu, with a configuration that would break every move and with an invalid plugin.
 own_criu_configuration() {

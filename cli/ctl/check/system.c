@@ -2,6 +2,7 @@
 /* mosixctl check: reports on criu, SELinux, AppArmor and GPUs (daemon/check/system.h). */
 #include <string.h>
 
+#include "ckpt/criu/criu_usable.h"
 #include "cli/ctl/check/judge_priv.h"
 #include "common/word_list.h"
 
@@ -16,6 +17,8 @@ static const char *source_of_criu(const struct checked_node *n)
 					       "almalinux", "ol",   NULL};
 	const char *id = system_fact(n, "id");
 
+	if (strstr(n->criu_problem, CRIU_IS_UNTESTED))
+		return "";
 	if (!strcmp(id, "debian") && !strcmp(system_fact(n, "version"), "12"))
 		return " On Debian 12, build it from Debian 14's source package.";
 	if (!strcmp(id, "ubuntu"))

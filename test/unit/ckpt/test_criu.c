@@ -26,6 +26,11 @@ static void test_usable(void **state)
 	assert_non_null(strstr(e.text, "install criu 4.0"));
 	assert_int_equal(criu_usable("what", 40201, &e), -ENOTSUP);
 	assert_int_equal(criu_usable("6.12.1", 0, NULL), -ENOTSUP);
+	assert_int_equal(criu_usable("7.2.0", 40299, &e), 0);
+	assert_int_equal(criu_usable("7.2.0", 50000, &e), -ENOTSUP);
+	assert_int_equal(criu_usable("7.2.0", 40300, &e), -ENOTSUP);
+	assert_non_null(strstr(e.text, "criu 4.3.0 is newer"));
+	assert_non_null(strstr(e.text, "install criu 4.2 as /usr/local/sbin/criu"));
 }
 
 static void test_error_message(void **state)
