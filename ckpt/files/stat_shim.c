@@ -88,6 +88,11 @@ bool stat_view_is_translated(const struct stat_view *v)
 	return v->token && v->token != TOKEN_OF_HOME;
 }
 
+bool stat_view_is_away(const struct stat_view *v)
+{
+	return stat_view_is_translated(v) && v->token != TOKEN_OF_ALIASES;
+}
+
 static uint32_t ordinary_minor(const struct stat_view *v)
 {
 	return v->token & TOKEN_MINOR_MASK;
@@ -173,7 +178,7 @@ void stat_view_translate(const struct stat_view *v, dev_t *dev, uint64_t *inode,
 
 /* ------------------------------------------------------------------ calls */
 
-void stat_shim_patch_glibc(struct shims *s)
+int stat_shim_patch_glibc(struct shims *s)
 {
 	/* Programs that were built with a glibc before 2.33 call those with underscores. */
 	static struct shim_functions functions = {
@@ -188,8 +193,11 @@ void stat_shim_patch_glibc(struct shims *s)
 			 {"__fxstat", SYS_fstat},
 			 {"__fxstatat", SYS_newfstatat}},
 	};
+	const int r = shims_patch_glibc(s, &functions);
 
-	(void)shims_patch_glibc(s, &functions);
+	/* The tether holds the calls of a site that is unknown, out of reach, or in such a process.
+	 */
+	return r == -ENOEXEC || r == -ENOSPC || r == -ENOTSUP ? 0 : r;
 }
 
 void stat_shim_patch_near(struct shims *s, uint64_t site)
@@ -231,22 +239,23 @@ static void renew_code(const struct shims *s, uint64_t shim)
 				 STAT_SHIM_SLOTS - STAT_SHIM_CODE);
 }
 
-int stat_shim_add(pid_t pid, struct call_site site)
+int stat_shim_add(pid_t pid, struct call_site site, const struct stat_view *v)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	struct shims s = {&stat_shim, pid, memory, .call_site = &site};
+	int r = memory < 0 ? -errno : shims_find(&s);
 
-	if (memory < 0 || shims_find(&s) < 0)
-		return 0;
-	for (size_t i = 0; i < s.count; i++)
-		renew_code(&s, s.list[i]);
 	/* A process that has a shim has got these patches too, unless it has only just begun. */
-	if (s.count)
-		return 0;
-	stat_shim_patch_glibc(&s);
-	if (s.harm == 0)
-		patch_loader(&s);
-	return s.harm;
+	if (r == 0 && !s.count && stat_view_is_translated(v)) {
+		r = stat_shim_patch_glibc(&s);
+		if (r == 0 && s.harm == 0)
+			patch_loader(&s);
+	}
+	for (size_t i = 0; r == 0 && i < s.count; i++) {
+		renew_code(&s, s.list[i]);
+		r = stat_shim_update(&s, s.list[i], v);
+	}
+	return s.harm < 0 ? s.harm : -r;
 }
 
 /* ------------------------------------------------------------------ tables */
@@ -313,14 +322,17 @@ static int write_new_entries(const struct shims *s, uint64_t shim, struct table 
 int stat_shim_update(const struct shims *s, uint64_t shim, const struct stat_view *v)
 {
 	struct table t;
-	int r = 0;
+	uint64_t token;
+	int r = shims_peek(s, shim + STAT_SHIM_TOKEN, &token, sizeof(token));
 
-	if (stat_view_is_translated(v)) {
+	if (r == 0 && stat_view_is_translated(v)) {
 		r = read_table(s, shim, v, &t);
 		if (r == 0)
 			r = write_new_entries(s, shim, &t);
 	}
-	return r < 0 ? r : shims_poke(s, shim + STAT_SHIM_TOKEN, &v->token, sizeof(v->token));
+	if (r < 0 || token == v->token)
+		return r;
+	return shims_poke(s, shim + STAT_SHIM_TOKEN, &v->token, sizeof(v->token));
 }
 
 static void reset_shim(const struct shims *s, uint64_t shim)

@@ -47,25 +47,33 @@ uint32_t stat_shim_mfs_device(void);
 bool stat_shim_serves(int call);
 /* True if a shim corrects what the kernel says. */
 bool stat_view_is_translated(const struct stat_view *v);
+/* True if that is because the copy is away from home. It must then not run without shims. */
+bool stat_view_is_away(const struct stat_view *v);
 /* False for a 32-bit process, whose calls the tether does not hold. */
 bool stat_shim_suits(pid_t pid);
 /* Turns the kernel's numbers of a file into those that such a process gets. */
 void stat_view_translate(const struct stat_view *v, dev_t *dev, uint64_t *inode, uint32_t block);
 
-/* Patches the calls of glibc that are not patched yet. No thread of the process may run. */
-void stat_shim_patch_glibc(struct shims *s);
+/*
+ * Patches the calls of glibc that are not patched yet, as far as their form allows. No thread of
+ * the process may run. Returns 0 or a negative errno.
+ */
+int stat_shim_patch_glibc(struct shims *s);
 /* Likewise for the calls of fstat() and fstatat() around @site, which the linker keeps together. */
 void stat_shim_patch_near(struct shims *s, uint64_t site);
 /*
- * Patches glibc and its loader in a restored process, whose first calls a signal could otherwise
- * interrupt, or renews its shims of an older release. The caller must be in thread_stops_call().
- * Returns a negative errno only if the process may have been harmed.
+ * Sets up the shims of a restored process for @v. Without any, it patches glibc and its loader,
+ * whose first calls a signal could otherwise interrupt. The caller must be in thread_stops_call().
+ * Returns 0, a positive errno if that has failed, or a negative one if the process may be harmed.
  */
-int stat_shim_add(pid_t pid, struct call_site site);
+int stat_shim_add(pid_t pid, struct call_site site, const struct stat_view *v);
 /* Makes the shims of a stopped process as good as new. They then pass on what the kernel says. */
 void stat_shim_reset(pid_t pid);
 
-/* Sets up the shim at @shim, in a process that may run. Returns 0 or a negative errno. */
+/*
+ * Sets up the shim at @shim, in a process that may run. Returns 0 or a negative errno, such as the
+ * -EIO of shims_poke(). This and the next function write nothing if the shim is up to date.
+ */
 int stat_shim_update(const struct shims *s, uint64_t shim, const struct stat_view *v);
 /*
  * Answers its question after the system call @call, or returns a negative errno. For a listing it

@@ -14,6 +14,7 @@
 #include "ckpt/process/elf_symbol.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/pack.h"
 #include "common/system/proc_maps.h"
@@ -53,9 +54,35 @@ int shims_peek(const struct shims *s, uint64_t address, void *ret, size_t len)
 	return pread(s->memory, ret, len, (off_t)address) == (ssize_t)len ? 0 : -EFAULT;
 }
 
+/* No word reaches into the next page, which may be absent. */
+static int poke_words(pid_t tid, uint64_t address, const uint8_t *data, size_t len)
+{
+	for (size_t done = 0, n; done < len; done += n) {
+		long word = 0;
+		const uint64_t first = address + done;
+		const uint64_t at = MIN(first, (first | ~PAGE_MASK) + 1 - sizeof(word));
+
+		n = MIN(len - done, at + sizeof(word) - first);
+		if (n < sizeof(word) && syscall(SYS_ptrace, PTRACE_PEEKDATA, tid, at, &word) < 0)
+			return -EIO;
+		memcpy((uint8_t *)&word + (first - at), data + done, n);
+		if (ptrace(PTRACE_POKEDATA, tid, at, word) < 0)
+			return -EIO;
+	}
+	return 0;
+}
+
+/* With proc_mem.force_override=never, even a tracer cannot use the file for read-only pages. */
 int shims_poke(const struct shims *s, uint64_t address, const void *data, size_t len)
 {
-	return fd_pwrite_full(s->memory, data, len, address);
+	int r = FAIL_POINT("ckpt/poke");
+
+	if (r < 0)
+		return r;
+	r = FAIL_POINT("ckpt/proc-mem");
+	if (r == 0)
+		r = fd_pwrite_full(s->memory, data, len, address);
+	return r == -EIO ? poke_words(s->pid, address, data, len) : r;
 }
 
 static uint64_t distance(uint64_t a, uint64_t b)
@@ -347,7 +374,7 @@ static int write_jump(const struct shims *s, const struct site *site)
 
 static int first_error(int a, int b)
 {
-	return a < 0 ? a : b;
+	return b < 0 && (a == 0 || a == -ENOEXEC) ? b : a;
 }
 
 /* Leaves the batch empty. */

@@ -70,6 +70,10 @@ struct shim_functions {
 /* All these return 0 or a negative errno. The caller sets the first three fields of @s. */
 int shims_find(struct shims *s);
 int shims_peek(const struct shims *s, uint64_t address, void *ret, size_t len);
+/*
+ * From Linux 7.1 on, a read-only page gives -EIO unless the calling thread traces and has stopped
+ * thread s->pid. That holds for each function here that writes.
+ */
 int shims_poke(const struct shims *s, uint64_t address, const void *data, size_t len);
 bool shims_has_magic(const struct shims *s, uint64_t address);
 /* Returns a shim that a jump from @address reaches, or 0. */
@@ -79,7 +83,7 @@ int shims_adopt(struct shims *s, uint64_t address);
 
 /*
  * Patches each site that it finds. No thread of the process may run meanwhile. Returns the first
- * error: -ENOEXEC if a search finds no site, and -ENOSPC if no shim is in reach.
+ * error, such as -ENOSPC if no shim is in reach; or else -ENOEXEC if a search finds no site.
  */
 int shims_patch(struct shims *s, const struct shim_search *list, size_t count);
 /* Likewise for these functions, if the process has glibc. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Searches the code and the stacks of a process, and enlarges its sizes; see register_areas.h. All
- * that it reads is hostile, and it writes only through /proc/PID/mem.
+ * that it reads is hostile, and it writes only to the process itself.
  */
 #include "ckpt/state/register_areas.h"
 
@@ -17,6 +17,7 @@
 
 #include "ckpt/process/cpu_features.h"
 #include "ckpt/process/inject.h"
+#include "ckpt/process/shims.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/state/register_code.h"
 #include "common/array.h"
@@ -141,7 +142,9 @@ static bool peek(const struct visit *v, uint64_t address, void *ret, size_t len)
 
 static int poke(const struct visit *v, uint64_t address, uint64_t value)
 {
-	return pwrite(v->memory, &value, WORD, (off_t)address) == WORD ? 0 : -EIO;
+	const struct shims process = {.pid = v->pid, .memory = v->memory};
+
+	return shims_poke(&process, address, &value, WORD);
 }
 
 /* Returns how many bytes the buffer has got, or a negative errno. */

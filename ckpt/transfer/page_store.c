@@ -19,6 +19,7 @@
 #include "ckpt/memory/page_pool.h"
 #include "ckpt/memory/private_memory.h"
 #include "ckpt/preload/restore/forked_plan.h"
+#include "ckpt/process/shims.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/transfer/shared_store.h"
 #include "ckpt/transfer/transfer.h"
@@ -32,7 +33,7 @@
 
 #define ADDRESS_MAX (1ull << 56)
 #define CHUNK (128u << 10) /* a larger buffer costs page faults, and leaves the CPU's cache */
-#define PROGRESS_STEP (256u << 20)
+#define PROGRESS_STEP (32u << 20) /* PTRACE_POKEDATA may need seconds for that */
 #define PROCESSES_MAX 65536u
 #define UNSORTED_MAX 1024u
 #define STASHED_RANGE_BYTES 128u /* about what a range in a stash takes until the restore ends */
@@ -488,40 +489,16 @@ int page_store_copy_stashed(struct page_store *s, unsigned int k, const struct r
 
 /* ------------------------------------------------------------------ filling processes */
 
-struct target {
-	pid_t pid;
-	int memory; /* /proc/PID/mem; -1 until needed */
-};
-
-/*
- * Writes through /proc/PID/mem, the only way to fill pages that the process itself may not write.
- */
-static int write_through_proc(struct target *t, const uint8_t *data, size_t len, uint64_t address)
+/* Returns how many bytes it has written before a page that the process itself may not write. */
+static ssize_t write_to_process(pid_t pid, const uint8_t *data, size_t len, uint64_t address)
 {
-	if (t->memory < 0) {
-		t->memory = open(proc_path(t->pid, "mem").s, O_WRONLY | O_CLOEXEC);
-		if (t->memory < 0)
-			return -errno;
-	}
-	return fd_pwrite_full(t->memory, data, len, address);
-}
+	const struct iovec own = {(void *)(uintptr_t)data, len};
+	const struct iovec theirs = {(void *)(uintptr_t)address, len};
+	const ssize_t n = process_vm_writev(pid, &own, 1, &theirs, 1, 0);
 
-static int write_to_process(struct target *t, const uint8_t *data, size_t len, uint64_t address)
-{
-	while (len) {
-		struct iovec own = {(void *)(uintptr_t)data, len};
-		struct iovec theirs = {(void *)(uintptr_t)address, len};
-		ssize_t n = process_vm_writev(t->pid, &own, 1, &theirs, 1, 0);
-
-		if (n < 0 && errno == EFAULT)
-			return write_through_proc(t, data, len, address);
-		if (n < 0)
-			return -errno;
-		data += n;
-		len -= (size_t)n;
-		address += (uint64_t)n;
-	}
-	return 0;
+	if (n < 0)
+		return errno == EFAULT ? 0 : -errno;
+	return n;
 }
 
 /* Reads at most CHUNK bytes of a block. Frees them if they are in the file. */
@@ -566,14 +543,26 @@ static int each_chunk(struct page_store *s, const struct process *p, const struc
 	return r;
 }
 
-/* Frees the pages along the way, so that the node does not hold the job's memory twice. */
+/*
+ * Frees the pages along the way, so that the node does not hold the job's memory twice. Those that
+ * it cannot write go into the file, because the pool ends with criu.
+ */
 static int fill_chunk(struct page_store *s, const struct process *p, struct block_part part,
-		      bool ends_block, void *target)
+		      bool ends_block, void *left)
 {
 	int r = take_chunk(s, p, part);
+	const ssize_t n =
+		r < 0 ? r : write_to_process(p->restored, s->chunk, part.len, part.address);
 
-	if (r == 0)
-		r = write_to_process(target, s->chunk, part.len, part.address);
+	if (n < 0)
+		return (int)n;
+	if ((size_t)n < part.len) {
+		const uint64_t start = part.address + (uint64_t)n;
+
+		r = fd_pwrite_full(p->file.fd, s->chunk + n, part.len - (size_t)n, start);
+		if (r == 0)
+			r = ranges_add(left, start, part.address + part.len);
+	}
 	if (r == 0)
 		r = report_progress(s, part.len);
 	if (s->pool && ends_block)
@@ -581,13 +570,30 @@ static int fill_chunk(struct page_store *s, const struct process *p, struct bloc
 	return r;
 }
 
-static int fill_process(struct page_store *s, const struct process *p)
+static int fill_process(struct page_store *s, struct process *p)
 {
-	struct target t = {p->restored, -1};
-	const int r = each_chunk(s, p, &p->map, fill_chunk, &t);
+	_cleanup_(ranges_done) struct ranges all = p->map;
 
-	fd_close(t.memory);
-	return r;
+	p->map = (struct ranges){0};
+	return each_chunk(s, p, &all, fill_chunk, &p->map);
+}
+
+static int poke_chunk(struct page_store *s, const struct process *p, struct block_part part,
+		      bool ends_block, void *traced)
+{
+	int r = take_chunk(s, p, part);
+
+	if (r == 0)
+		r = shims_poke(traced, part.address, s->chunk, part.len);
+	return r < 0 ? r : report_progress(s, part.len);
+}
+
+static int poke_process(struct page_store *s, const struct process *p)
+{
+	_cleanup_fd_ int memory = open(proc_path(p->restored, "mem").s, O_WRONLY | O_CLOEXEC);
+	struct shims traced = {.pid = p->restored, .memory = memory};
+
+	return memory < 0 ? -errno : each_chunk(s, p, &p->map, poke_chunk, &traced);
 }
 
 static bool has_all_pages(struct process *p)
@@ -675,7 +681,18 @@ int page_store_fill(struct page_store *s, const char *cgroup)
 {
 	int r = find_owners(s, cgroup);
 
-	for (const struct process *p = s->processes; r == 0 && p; p = p->hh.next)
+	for (struct process *p = s->processes; r == 0 && p; p = p->hh.next)
 		r = fill_process(s, p);
+	s->pool = NULL;
+	return r;
+}
+
+int page_store_fill_protected(struct page_store *s)
+{
+	int r = 0;
+
+	for (const struct process *p = s->processes; r == 0 && p; p = p->hh.next)
+		if (p->map.count)
+			r = poke_process(s, p);
 	return r;
 }

@@ -78,9 +78,11 @@ int page_store_take_back(struct page_store *s, uint32_t pid, struct range range)
 int page_store_keep_rest(struct page_store *s);
 
 /*
- * Gives the restored processes in @cgroup the pages in their maps. They must not be running, and
- * criu must be waiting for a message. Returns 0 or a negative errno.
+ * Gives the restored processes in @cgroup the pages in their maps, as far as they may write them.
+ * They must not be running, and criu must be waiting for a message. Returns 0 or a negative errno.
  */
 int page_store_fill(struct page_store *s, const char *cgroup);
+/* Then gives them the rest, which only a tracer can. Call it inside thread_stops_call(). */
+int page_store_fill_protected(struct page_store *s);
 
 #endif

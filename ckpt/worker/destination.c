@@ -248,9 +248,13 @@ static int on_notify(struct destination *d, const struct criu_event *ev)
 	return r < 0 ? r : extra_restore(d, EXTRA_OBJECTS);
 }
 
-static int complete_threads(void *d)
+static int complete_threads(void *destination)
 {
-	return extra_restore(d, EXTRA_INJECTED);
+	struct destination *d = destination;
+	const int r = page_store_fill_protected(d->pages);
+
+	return r < 0 ? err_sys(&d->err, r, "cannot restore the read-only memory of the job")
+		     : extra_restore(d, EXTRA_INJECTED);
 }
 
 /*

@@ -12,6 +12,7 @@
 #include <sys/types.h>
 
 #include "ckpt/criu/ghost_files.h"
+#include "ckpt/files/stat_shim.h"
 #include "ckpt/kept/list.h"
 #include "ckpt/memory/page_pool.h"
 #include "ckpt/memory/reservation.h"
@@ -80,6 +81,8 @@ int destination_retake_locks(struct destination *d);
 
 /* file_numbers.c */
 
+/* Without @m, the view has no token. */
+struct stat_view stat_view_of_message(const Worker__StatView *m);
 /*
  * Refuses or warns if a file whose numbers the restored job remembers has other ones. Returns 0, or
  * a negative errno with a message in d->err.

@@ -374,13 +374,13 @@ static int shorten_waits(struct destination *d)
 
 /*
  * Rows are checked and saved in this order, and so are those of one stage restored. A row without
- * @fixed_in is needed with every criu up to 4.2, the latest one that we have tried.
+ * @fixed_in is needed with every criu that criu_check_tested() accepts.
  */
 static const struct row {
 	int (*check)(struct source *s);
 	int (*save)(const struct saving *v);
 	int (*restore)(struct destination *d);
-	const char *failure; /* of @restore, unless that has its own messages */
+	const char *failure; /* of @restore, unless that has left its own message */
 	enum extra_stage stage;
 	uint32_t fixed_in; /* from this version on, criu saves the state itself */
 } rows[] = {
@@ -490,7 +490,9 @@ int extra_restore(struct destination *d, enum extra_stage stage)
 		const int r = row->restore && row->stage == stage ? row->restore(d) : 0;
 
 		if (r < 0)
-			return row->failure ? err_sys(&d->err, r, "%s", row->failure) : r;
+			return row->failure && !*d->err.text
+				       ? err_sys(&d->err, r, "%s", row->failure)
+				       : r;
 	}
 	return 0;
 }

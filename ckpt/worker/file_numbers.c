@@ -36,19 +36,27 @@ static int warn(struct worker *w, const char *name)
 	return worker_warn(w, e.text);
 }
 
-/* Turns the kernel's numbers into those that process @pid sees. Older guests send no view. */
-static void translate(const Worker__StatView *m, pid_t pid, dev_t *dev, uint64_t *inode,
-		      uint32_t block)
+struct stat_view stat_view_of_message(const Worker__StatView *m)
 {
-	struct stat_view view;
+	struct stat_view view = {0};
 
-	if (!m || m->aliases.len > sizeof(view.aliases) || !stat_shim_suits(pid))
-		return;
+	if (!m || m->aliases.len > sizeof(view.aliases))
+		return view;
 	view = (struct stat_view){m->token, m->home, m->mfs_device,
 				  .alias_count = (uint8_t)(m->aliases.len / sizeof(*view.aliases))};
 	if (view.alias_count)
 		memcpy(view.aliases, m->aliases.data, m->aliases.len);
-	stat_view_translate(&view, dev, inode, block);
+	return view;
+}
+
+/* Turns the kernel's numbers into those that process @pid sees. */
+static void translate(const Worker__StatView *m, pid_t pid, dev_t *dev, uint64_t *inode,
+		      uint32_t block)
+{
+	const struct stat_view view = stat_view_of_message(m);
+
+	if (view.token && stat_shim_suits(pid))
+		stat_view_translate(&view, dev, inode, block);
 }
 
 /* ------------------------------------------------------------------ the source */

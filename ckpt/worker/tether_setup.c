@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -29,6 +30,7 @@
 
 struct setup {
 	struct destination *d;
+	struct stat_view view;
 	int untethered;  /* why a process goes without a tether, as a negative errno; or 0 */
 	int clock_error; /* the same for an offset */
 	bool has_cpu_limit;
@@ -120,15 +122,19 @@ static int lock_memory(struct setup *s, pid_t pid, pid_t inner)
 	return r < 0 ? r : 0;
 }
 
-/* The tether renews the token of a shim. But a checkpoint may get no tether, or other aliases. */
+/* A checkpoint may get no tether, or other aliases. */
 static int set_up_stat_shim(const struct setup *s, pid_t pid)
 {
-	const struct destination *d = s->d;
-	const struct stat_view view = {.token = d->cmd->stat_view ? d->cmd->stat_view->token : 0};
+	int r;
 
-	if (d->checkpoint)
+	if (s->d->checkpoint)
 		stat_shim_reset(pid);
-	return stat_view_is_translated(&view) ? stat_shim_add(pid, s->site) : 0;
+	r = s->view.token ? stat_shim_add(pid, s->site, &s->view) : 0;
+	if (r <= 0 || !stat_view_is_away(&s->view))
+		return MIN(r, 0);
+	return err_sys(&s->d->err, -r,
+		       "a process would see other device and inode numbers than at home, because "
+		       "it cannot get the code that corrects them");
 }
 
 static int set_up_process(struct setup *s, pid_t pid, pid_t inner)
@@ -188,7 +194,7 @@ static int tether_all(struct setup *s)
 int destination_tether(struct destination *d)
 {
 	_cleanup_(locked_areas_done) struct locked_areas locked = {0};
-	struct setup s = {.d = d, .locked = &locked};
+	struct setup s = {d, stat_view_of_message(d->cmd->stat_view), .locked = &locked};
 	struct err warning;
 	int r;
 
@@ -201,7 +207,7 @@ int destination_tether(struct destination *d)
 	r = tether_all(&s);
 	if (s.untethered && d->cmd->stat_view)
 		d->cmd->stat_view->token = 0;
-	if (r == 0 && d->cmd->needs_tether)
+	if (r == 0 && (d->cmd->needs_tether || stat_view_is_away(&s.view)))
 		r = s.untethered;
 	if (r == 0 && s.clock_error) {
 		err_sys(&warning, s.clock_error, "A CPU clock of the job starts again at zero");

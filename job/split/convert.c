@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/inject.h"
+#include "ckpt/process/shims.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/cleanup.h"
@@ -91,7 +92,7 @@ static int write_frame(pid_t pid, uint64_t base, pid_t deputy)
 	for (size_t at = 0, n = 0; at < (size_t)len && n < ARGUMENTS_MAX;
 	     at += strlen(f.command + at) + 1)
 		f.argv[n++] = base + offsetof(struct frame, command) + at;
-	return fd_pwrite_full(memory, &f, sizeof(f), base);
+	return shims_poke(&(struct shims){.pid = pid, .memory = memory}, base, &f, sizeof(f));
 }
 
 static int highest_fd(pid_t pid)

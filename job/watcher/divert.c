@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/inject.h"
+#include "ckpt/process/shims.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -170,7 +171,8 @@ bool divert_to_deputy(pid_t pid, const struct diversion *d)
 	if (!count || proc_maps_each(pid, try_mapping, &code) != 1 ||
 	    fd_pwrite_full(memory, &f, offsetof(struct frame, envp) + count * sizeof(*f.envp),
 			   base) < 0 ||
-	    fd_pwrite_full(memory, divert_code, sizeof(divert_code), code.found) < 0)
+	    shims_poke(&(struct shims){.pid = pid, .memory = memory}, code.found, divert_code,
+		       sizeof(divert_code)) < 0)
 		return false;
 	FAIL_POINT("watcher/prepared");
 	regs.rdi = base + offsetof(struct frame, exe);

@@ -281,16 +281,23 @@ drained() {
 }
 try "a drain moves a job with such a file, and mosix-run warns" drained
 
-node_without_tether() {
+cannot_leave() { # FAIL-POINT
 	trap no_fail_points EXIT
-	start '-n n1' pass "$connect; $create" "$finish"
-	test_number ckpt.tether error n2
-	job_move "$name" n2
+	start '-n n1' "$connect; $create" "$finish"
+	test_number "$1" error n2
+	refused 'Input/output error' mosixctl migrate "$job" n2
+	ends_with 1 7
+}
+try "a job does not move to a node that gives it no tether" cannot_leave ckpt.tether
+try "... or no shim" cannot_leave ckpt.poke
+
+beside_traced() {
+	start '-n n2' 'os.system("strace -o /dev/null stat / >/dev/null")' "$connect; $create" "$finish"
 	go_on 1
 	refused "$reason" mosixctl migrate "$job" n1
 	ends_with 2 7
 }
-try "a database that was opened on a node that allows no tether stays there" node_without_tether
+try "a database stays on its node once a process of the job has seen that node's numbers" beside_traced
 
 parked_by_older() {
 	trap no_fail_points EXIT

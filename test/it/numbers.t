@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a job sees home's device and inode numbers on every node, and that they never change.
-# everyday: all ways to ask, on all of home's disks; moves, parking and restores; dlopen; walks; a tracer; threads
+# everyday: all ways to ask, on all of home's disks; moves, parking and restores; dlopen; walks; a tracer; threads; no shim
 # campaign: btrfs subvolumes; hashed inode numbers; disks that a reboot renumbers; killed helpers; jobs without shims
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -34,12 +34,12 @@ same_away() { # PROGRAM PATH...
 try "a job that starts elsewhere sees the numbers of home" same_away dynamic "${paths[@]}"
 try "... also a static program" same_away static "${paths[@]}"
 
-later_mount() {
-	start '-n n2' pass 'st = os.stat("/srv/later"); print(st.st_dev, st.st_ino)'
-	disk tmpfs /srv/later
-	ends_with 1 "$(here stat -c '%d %i' /srv/later)"
+later_mount() { # PATH
+	start '-n n2' pass "st = os.stat('$1'); print(st.st_dev, st.st_ino)"
+	disk tmpfs "$1"
+	ends_with 1 "$(here stat -c '%d %i' "$1")"
 }
-try "... also on a disk that is mounted later" later_mount
+try "... also on a disk that is mounted later" later_mount /srv/later
 
 watch() { # PROGRAM OPTION...
 	new_directory
@@ -91,6 +91,47 @@ traced() {
 		'other device and inode numbers than at home \(it is traced'
 }
 try "the user is told if a tracer keeps a program from getting them" traced
+
+# This fail point leaves only PTRACE_POKEDATA, which needs a tracer on every kernel.
+written_by_tracer() {
+	local node
+	trap 'each_node_up rm -rf /run/mosix-fail' EXIT
+	test_number ckpt.proc-mem error
+	same_away dynamic "${paths[@]}"
+	later_mount /srv/still-later
+	new_directory
+	lab push n1 "$test_dir/../payload/protected.py" "$programs/protected.py"
+	job=$(here mosix-run -d -J "$name" -n n2 -o out python3 "$programs/protected.py" 1024)
+	for node in n3 n1 n2; do
+		job_goes_on "$name"
+		job_move "$name" "$node"
+	done
+	job_goes_on "$name"
+	here touch stop
+	here mosixctl wait "$job" || here tail out
+	assert_eq "$(here grep -v '^[0-9]*$' out)" right
+}
+try "numbers, SQLite's rows and protected memory are kept if only a tracer may write read-only pages" written_by_tracer
+
+comes_home() {
+	trap 'each_node_up rm -rf /run/mosix-fail' EXIT
+	test_number ckpt.poke error n2
+	start '-n n2' pass 'st = os.stat("/etc"); print(st.st_dev, st.st_ino, " / fuse" in open("/proc/mounts").read())'
+	ends_with 1 "$(here stat -c '%d %i False' /etc)"
+}
+try "a program that can get no shim comes home" comes_home
+
+waits_for_shim() {
+	trap 'each_node_up rm -rf /run/mosix-fail' EXIT
+	start '-L -n n2' pass 'st = os.stat("/srv/last"); print(st.st_dev, st.st_ino)'
+	test_number ckpt.poke error n2
+	disk tmpfs /srv/last
+	here touch go1
+	wait_for 60 grep "cannot get home's file numbers.*it waits on n2" "$test_tmp/err"
+	lab sh n2 rm /run/mosix-fail/ckpt.poke
+	ends_with 1 "$(here stat -c '%d %i' /srv/last)"
+}
+try "if its shim cannot be written and its job cannot move, it waits" waits_for_shim
 
 beside() { # KIND RESULT
 	name=numbers

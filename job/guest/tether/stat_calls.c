@@ -24,6 +24,7 @@
 #include "ckpt/process/family_helpers.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/process/tether_mark.h"
 #include "common/array.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -64,6 +65,26 @@ static void let_go_on(const struct caller *c, int error)
 {
 	if (traced_call_end_wait(&c->thread, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE))
 		c->outcome->error = error;
+}
+
+/* A thread that has been killed is no reason to fetch its job. */
+static void ask_for_home(const struct caller *c, int error, bool is_alive)
+{
+	c->outcome->needs_home = is_alive;
+	c->outcome->error = is_alive ? error : 0;
+}
+
+static void refuse(const struct caller *c, int error)
+{
+	ask_for_home(c, error, traced_call_end_wait(&c->thread, -TETHER_RESTART, 0));
+}
+
+/* Lets the stopped thread go. After an @error, its call starts again. */
+static void release(struct caller *c, int error)
+{
+	traced_call_release(&c->thread);
+	if (error < 0)
+		ask_for_home(c, error, !c->thread.is_spent);
 }
 
 /* ------------------------------------------------------------------ patches */
@@ -190,9 +211,7 @@ static void apply_patch(struct caller *c, const struct patch *p)
 
 /* A thread's last call leaves a hint here. Threads may share a place, so the hint can be wrong. */
 struct memo {
-	uint64_t shim; /* spares Go and the like a look at their mappings */
-	pid_t failed;  /* this thread could get no shim, and its call is coming again */
-	int error;
+	uint64_t shim;   /* spares Go and the like a look at their mappings */
 	pid_t restarted; /* this Python is executing itself again */
 };
 
@@ -241,51 +260,75 @@ static int make_shim(struct caller *c, uint64_t *ret)
 
 static void lead_through_shim(struct caller *c)
 {
-	struct memo *memo = memo_of(c);
 	const struct patch patch = find_patch(c);
 	uint64_t shim = find_shim(c, patch.start);
-	int r;
+	int r = traced_call_stop(&c->thread, c->copy->init);
 
-	if (!shim && memo->failed == c->thread.shims.pid) {
-		memo->failed = 0;
-		let_go_on(c, memo->error);
-		return;
-	}
-	r = traced_call_stop(&c->thread, c->copy->init);
-	if (r == -EPERM)
+	/* A debugger's program cannot move. Without a shim, it keeps the numbers of this node. */
+	if (r == -EPERM && !shim)
 		let_go_on(c, r);
+	else if (r == -EPERM)
+		refuse(c, r);
 	if (r < 0)
 		return;
 	if (!shim)
 		r = make_shim(c, &shim);
 	if (r == -EAGAIN)
 		return;
-	if (r < 0) {
-		memo->failed = c->thread.shims.pid;
-		memo->error = r;
-	} else {
-		memo->shim = shim;
+	if (r == 0) {
+		memo_of(c)->shim = shim;
 		if (patch.start)
 			apply_patch(c, &patch);
 		send_thread(c, shim);
 	}
-	traced_call_release(&c->thread);
+	release(c, r);
 }
 
-static void serve_shim(const struct caller *c, uint64_t shim)
+/*
+ * Returns the result of @change, which writes to the caller's memory. If the kernel lets only a
+ * tracer do that, this returns -EAGAIN: the call comes again, and finds nothing left to write.
+ */
+static int change_memory(struct caller *c, int (*change)(struct caller *c))
+{
+	int r = change(c);
+
+	if (r != -EIO)
+		return r;
+	r = traced_call_stop(&c->thread, c->copy->init);
+	if (r < 0)
+		return r;
+	release(c, change(c));
+	return -EAGAIN;
+}
+
+static bool is_question(const struct caller *c)
+{
+	return c->call->what.args[5] == (c->copy->view.token | TOKEN_ASKS);
+}
+
+static int inform_shim(struct caller *c)
 {
 	const struct held_call *call = &c->call->what;
-	const struct stat_view *view = &c->copy->view;
-	int r;
+	const uint64_t shim = c->call->address & PAGE_MASK;
 
-	if (call->args[5] == (view->token | TOKEN_ASKS)) {
-		r = stat_shim_answer(&c->thread.shims, shim, view, call->number,
-				     (uint32_t)call->args[1]);
+	return is_question(c) ? stat_shim_answer(&c->thread.shims, shim, &c->copy->view,
+						 call->number, (uint32_t)call->args[1])
+			      : stat_shim_update(&c->thread.shims, shim, &c->copy->view);
+}
+
+static void serve_shim(struct caller *c)
+{
+	const struct held_call *call = &c->call->what;
+	const int r = change_memory(c, inform_shim);
+
+	if (r == -EAGAIN)
+		return;
+	if (r < 0 && r != -ENOSPC) {
+		refuse(c, r);
+	} else if (is_question(c)) {
 		c->outcome->error =
 			call->args[1] == (KEY_OF_BLOCK | BLOCK_UNKNOWN) ? -ENOSPC : MIN(r, 0);
 		(void)traced_call_end_wait(&c->thread, r, 0);
-	} else if ((r = stat_shim_update(&c->thread.shims, shim, view)) < 0) {
-		let_go_on(c, r);
 	} else {
 		(void)traced_call_end_wait(&c->thread,
 					   call->args[5] & TOKEN_ASKS ? -ESTALE : -EINTR, 0);
@@ -323,6 +366,11 @@ static bool restart_python(struct caller *c)
 	return true;
 }
 
+static int patch_glibc(struct caller *c)
+{
+	return stat_shim_patch_glibc(&c->thread.shims);
+}
+
 /* An emulator such as valgrind makes the call from its own code, and could not run the shim. */
 static void serve_new_program(struct caller *c)
 {
@@ -331,8 +379,9 @@ static void serve_new_program(struct caller *c)
 	if (shims_find(s) == 0 && is_in_loader(c) && tasks_count_threads(s->pid) == 1) {
 		if (restart_python(c))
 			return;
-		if (stat_view_is_translated(&c->copy->view))
-			stat_shim_patch_glibc(s);
+		if (stat_view_is_translated(&c->copy->view) &&
+		    change_memory(c, patch_glibc) == -EAGAIN)
+			return;
 	}
 	let_go_on(c, 0);
 }
@@ -346,7 +395,7 @@ static void serve_call(struct caller *c)
 		serve_new_program(c);
 	else if (token >> TOKEN_MAGIC_SHIFT == TOKEN_MAGIC &&
 		 shims_has_magic(&c->thread.shims, page))
-		serve_shim(c, page);
+		serve_shim(c);
 	else if (stat_view_is_translated(&c->copy->view))
 		lead_through_shim(c);
 	else

@@ -8,7 +8,10 @@
  *   is not held again.
  * - glibc's loader calls set_tid_address() before the program can handle a signal or start a
  *   thread. All calls of glibc are patched then, and a Python in a child gets mosix-far.so.
- * - A shim gets this node's token after a move, and the answer to its questions.
+ * - A shim gets the answers to its questions, and this node's token if it has another.
+ *
+ * If the process can get no shim, or its shim cannot be written, the call starts again and again
+ * until the job is at home. Only a process that a debugger has traced from its start goes on.
  *
  * A thread is traced for a moment, so this inspector does not die with the guest.
  */
@@ -28,8 +31,9 @@ struct stat_call {
 
 /* The inspector ends the call's wait itself. If it has not, the call must start again. */
 struct stat_outcome {
-	int error;     /* why the call has gone on without a shim, as a negative errno; or 0 */
-	bool is_spent; /* it still traces a thread that does not stop, so it must be stopped */
+	int error;       /* why the call has not got home's numbers, as a negative errno; or 0 */
+	bool needs_home; /* so it starts again; otherwise it has gone on with this node's numbers */
+	bool is_spent;   /* it still traces a thread that does not stop, so it must be stopped */
 };
 
 bool stat_call_is_known(int number);

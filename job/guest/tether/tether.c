@@ -32,6 +32,7 @@
 #include "job/guest/tether/pulls.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
+#include "job/link/pull_text.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
@@ -64,6 +65,8 @@ struct tether {
 
 	struct inspector numbers; /* for stat_calls.h */
 	uint64_t numbered_serial;
+	bool numbers_await_tick; /* or a call that needs home would come again without a pause */
+	bool has_waited_for_numbers;
 
 	struct inspector judge;
 	struct shared_input input;
@@ -312,6 +315,23 @@ void tether_note_own_numbers(struct tether *t, int error)
 			 stat_call_explain(error));
 }
 
+static void pull_for_numbers(struct tether *t, int error)
+{
+	char why[PULL_TEXT_MAX];
+
+	snprintf(why, sizeof(why),
+		 "a process that cannot get home's file numbers (%s) calls stat()" PULL_WAITS,
+		 stat_call_explain(error));
+	if (!job_copy_is_at_home(t->copy))
+		tether_pull(t, why);
+	else if (!t->has_waited_for_numbers)
+		daemon_tell_user(t->daemon,
+				 "a process waits in stat() until it can get the device and inode "
+				 "numbers that the job knows (%s)",
+				 stat_call_explain(error));
+	t->has_waited_for_numbers = t->numbers_await_tick = true;
+}
+
 static void on_numbered(void *arg, void *answer_of_inspector)
 {
 	const struct stat_outcome *outcome = answer_of_inspector;
@@ -320,14 +340,17 @@ static void on_numbered(void *arg, void *answer_of_inspector)
 
 	if (outcome && outcome->is_spent)
 		inspector_stop(&t->numbers);
-	if (outcome && outcome->error)
+	if (outcome && outcome->needs_home)
+		pull_for_numbers(t, outcome->error);
+	else if (outcome && outcome->error)
 		tether_note_own_numbers(t, outcome->error);
 	if (c && outcome) {
 		(void)call_queue_answer(&t->queue, c, -TETHER_RESTART, 0);
-	} else if (c && ++c->tries == JUDGE_TRIES) {
-		if (c->what.number != SYS_set_tid_address)
-			tether_note_own_numbers(t, -ETIMEDOUT);
-		let_go_on(t, c);
+	} else if (c && ++c->tries >= JUDGE_TRIES) {
+		if (c->what.number == SYS_set_tid_address)
+			let_go_on(t, c);
+		else
+			pull_for_numbers(t, -ETIMEDOUT);
 	}
 	advance(t);
 }
@@ -341,7 +364,7 @@ static void serve_stat_call(struct tether *t, const struct call *c)
 {
 	const struct stat_call question = {c->what, c->address, getpid(), c->listener, c->id};
 
-	if (inspector_is_busy(&t->numbers))
+	if (inspector_is_busy(&t->numbers) || t->numbers_await_tick)
 		return;
 	t->numbered_serial = c->serial;
 	inspector_ask(&t->numbers, &stat_calls, &question, JUDGE_SECONDS, on_numbered);
@@ -584,6 +607,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct tether *t = w->data;
 
+	t->numbers_await_tick = false;
 	call_queue_prune(&t->queue);
 	advance(t);
 }

@@ -8,9 +8,11 @@ start_machine() { # NUMBER CPU-MODEL
 	local fast='mitigations=off no_timer_check systemd.ssh_auto=no'
 	# On a busy host, systemd would give up on devices and on the network.
 	fast+=' systemd.default_timeout_start_sec=900 systemd.default_device_timeout_sec=900'
+	# This is the default from Linux 7.1 on: only a tracer may ignore a page's protection through /proc/PID/mem.
+	local rule=proc_mem.force_override=${mem_rules[$1]:-ptrace}
 	qemu-system-x86_64 -machine q35,accel=tcg -cpu "$2" -m "${machine_mib:-1024}" -nodefaults -display none \
 		-kernel /machine/vmlinuz -initrd /machine/initrd.img \
-		-append "root=/dev/vda rw console=ttyS0 quiet $fast net.ifnames=0 systemd.hostname=vm$1 systemd.machine_id=$(printf %032x "$1")" \
+		-append "root=/dev/vda rw console=ttyS0 quiet $fast $rule net.ifnames=0 systemd.hostname=vm$1 systemd.machine_id=$(printf %032x "$1")" \
 		-drive file=/machine/disk,if=virtio,format=raw,snapshot=on -serial "file:$test_tmp/console$1" \
 		-netdev "user,id=ssh,restrict=on,hostfwd=tcp:127.0.0.1:220$1-:22" -device virtio-net-pci,netdev=ssh,romfile= \
 		-netdev "stream,id=cable,addr.type=unix,addr.path=$test_tmp/cable,server=$([ "$1" = 1 ] && echo on || echo off)" \
