@@ -12,7 +12,10 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
+#include <linux/magic.h>
+#include <linux/openat2.h>
 
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/output.h"
@@ -43,14 +46,22 @@ static int become(uid_t uid)
 	return 0;
 }
 
-/* Opening a named pipe would wake the job, which would then die of SIGPIPE. */
+/*
+ * Opening a named pipe would wake the job, which would then die of SIGPIPE. A path into or through
+ * /proc, such as /dev/stdout, would lead to our own descriptors and memory, whatever our IDs are.
+ */
 static int open_regular(const char *path)
 {
-	_cleanup_fd_ int found = open(path, O_PATH | O_CLOEXEC);
+	_cleanup_fd_ int found = open_resolved(AT_FDCWD, path, O_PATH, RESOLVE_NO_MAGICLINKS);
+	struct statfs fs;
 	struct stat st;
 
-	if (found < 0 || fstat(found, &st) < 0)
+	if (found < 0)
+		return found;
+	if (fstat(found, &st) < 0 || fstatfs(found, &fs) < 0)
 		return -errno;
+	if (fs.f_type == PROC_SUPER_MAGIC)
+		return -ELOOP;
 	return S_ISREG(st.st_mode) ? fd_reopen(found, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -ESPIPE;
 }
 
@@ -97,6 +108,11 @@ static int print_rest(const struct ctl *ctl, const Mosix__JobOutput *o, struct p
 
 	if (fd == -ESPIPE)
 		return err_set(e, -EINVAL, "the job's output %s is no regular file", o->path);
+	if (fd == -ELOOP)
+		return err_set(e, -EINVAL,
+			       "the job's output %s leads into /proc, or in a circle; give "
+			       "mosix-run -o the name of a file",
+			       o->path);
 	if (fd < 0 || fstat(fd, &st) < 0)
 		return err_sys(e, fd < 0 ? fd : -errno, "cannot read the job's output %s", o->path);
 	if (ctl->json)
