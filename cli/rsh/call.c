@@ -15,6 +15,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/net/handshake.h"
 
 #define DIAL_MS 25
 /* Dials measure the wait, because the clock runs on while the job is frozen. */
@@ -149,6 +150,8 @@ int call_part(struct in_addr address, const char *command, struct err *e)
 
 	if (r < 0)
 		return r;
+	(void)signal(SIGCHLD, SIG_IGN);
+	handshake_fork_helpers();
 	c = find_server(address, &secret);
 	if (!c)
 		return err_set(e, -ETIMEDOUT,

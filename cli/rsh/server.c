@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-rshd is the program of a part (daemon/queue/parts.h), and has only its user's rights. It
- * makes all handshakes in one process, and forks only for a caller who has the job's key.
+ * makes all handshakes in one process, and forks only for a caller who has the job's key. In a job
+ * of root, children without rights make the handshakes.
  */
 #include <arpa/inet.h>
 #include <poll.h>
@@ -12,6 +13,8 @@
 #include "cli/rsh/wire.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/handshake.h"
+#include "common/system/child.h"
 #include "common/version.h"
 
 #define CALLERS_MAX 128
@@ -47,11 +50,7 @@ static void take_caller(void)
 
 static void hand_over(struct chan *c)
 {
-	if (fork() == 0) {
-		fd_close(listener);
-		for (size_t i = 0; i < CALLERS_MAX; i++)
-			if (callers[i] && callers[i] != c)
-				fd_close(chan_fd(callers[i]));
+	if (child_fork(&(struct child_setup){.close_fds = true, .keep = {chan_fd(c)}}, NULL) == 0) {
 		session_serve(c);
 		_exit(0);
 	}
@@ -109,6 +108,7 @@ int main(int argc, char **argv)
 		return RSH_EXIT_FAILED;
 	}
 	(void)signal(SIGCHLD, SIG_IGN);
+	handshake_fork_helpers();
 	for (;;)
 		serve();
 }

@@ -51,7 +51,7 @@ int rsh_chan_new(struct chan **ret, int fd, bool is_server, const struct rsh_sec
 	int r;
 
 	(void)socket_set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-	r = stream_new_tls(&stream, fd, is_server, inet_ntoa(address), s->key);
+	r = stream_new_bulk_tls(&stream, fd, is_server, inet_ntoa(address), s->key);
 	return r < 0 ? r : chan_new(ret, stream, CHAN_FRAME_MAX, 2 * (size_t)CHAN_FRAME_MAX);
 }
 

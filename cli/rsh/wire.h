@@ -42,7 +42,10 @@ struct rsh_request {
 
 /* Derives @ret from the job's key. Returns 0, or a negative errno with @e set. */
 int rsh_secret_load(struct rsh_secret *ret, struct err *e);
-/* Begins TLS for the part at @address. Takes ownership of @fd, even on failure. */
+/*
+ * Begins TLS for the part at @address. Takes ownership of @fd, even on failure. A stranger may be
+ * at the other end, so call handshake_fork_helpers() first.
+ */
 int rsh_chan_new(struct chan **ret, int fd, bool is_server, const struct rsh_secret *s,
 		 struct in_addr address);
 

@@ -13,6 +13,9 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
+#include "common/rights/confine.h"
+#include "common/system/child.h"
 
 /* Guests and their workers outlive an upgrade, so later releases must still take these two. */
 struct request {
@@ -31,6 +34,8 @@ struct handshake {
 	struct stream *own; /* otherwise; it borrows the socket */
 	struct tls_secrets secrets;
 };
+
+static bool forks_helpers;
 
 /* ------------------------------------------------------------------ in this process */
 
@@ -67,11 +72,45 @@ static int connect_to_helper(void)
 	return steal_fd(&sk);
 }
 
+void handshake_fork_helpers(void)
+{
+	_cleanup_free_ char *map = NULL;
+
+	/* User 0 of "unshare -r" is an ordinary user, and has no other ID to change to. */
+	forks_helpers = file_read_at(AT_FDCWD, "/proc/self/uid_map", 4096, &map, NULL) < 0 ||
+			number_after(map, " 0 ", 10) == 0;
+}
+
+static int fork_helper(void)
+{
+	struct child_setup setup = {.name = "mosix-handshake", .close_fds = true};
+	_cleanup_fd_ int ours = -1, theirs = -1;
+	int ends[2];
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return -errno;
+	ours = ends[0];
+	theirs = setup.keep[0] = ends[1];
+	pid = fd_set_nonblock(ours, true);
+	if (pid == 0)
+		pid = child_fork(&setup, NULL);
+	if (pid != 0)
+		return pid < 0 ? pid : steal_fd(&ours);
+	for (int fd = 0; fd <= STDERR_FILENO; fd++)
+		(void)dup2(theirs, fd);
+	if (confine_as_helper(0, CALLS_OF_HELPER) == 0)
+		handshake_serve(theirs);
+	_exit(EXIT_SUCCESS);
+}
+
 static int begin(struct handshake *h, int fd, const struct request *q)
 {
 	ssize_t n;
 
-	h->helper = geteuid() == 0 ? connect_to_helper() : -ENOENT;
+	h->helper = -ENOENT;
+	if (geteuid() == 0)
+		h->helper = forks_helpers ? fork_helper() : connect_to_helper();
 	if (h->helper == -ENOENT)
 		return begin_here(h, fd, q);
 	n = h->helper < 0 ? h->helper : unix_send_fd(h->helper, q, sizeof(*q), fd, 0);

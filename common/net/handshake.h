@@ -14,6 +14,12 @@
 
 struct handshake;
 
+/*
+ * For a program in a job, which cannot reach mosix-handshake: from now on root forks such a helper
+ * for each handshake. The caller must have one thread, and ignore SIGCHLD.
+ */
+void handshake_fork_helpers(void);
+
 /* Borrows @fd. The other arguments are those of stream_new_tls(). */
 int handshake_new(struct handshake **ret, int fd, bool server, const char *identity,
 		  const uint8_t key[STREAM_KEY_SIZE]);

@@ -184,6 +184,27 @@ strangers() {
 }
 step "a late server, strangers on its ports and idle connections break no call" strangers
 
+# A silent stranger holds the server in its handshake, and then a stopped server holds the client.
+roots_job() {
+	user=root in_job <<-'SH'
+		reads_without_rights() {
+			local status
+			status=$(cat "/proc/$(pgrep -n -x mosix-handshake)/status") &&
+				grep -q '^Uid:\s*[1-9]' <<<"$status" && grep -q '^CapPrm:\s*0*$' <<<"$status" && grep -q '^Seccomp:\s*2' <<<"$status"
+		}
+		soon() { for _ in {1..400}; do "$@" && return; sleep 0.05; done; false; }
+		same "$(mosix-rsh $part id -u)" 0
+		port=$(mosix-rsh $part ss -Hltnp | sed -n 's/.*:\(21[0-9]*\) .*mosix-rshd.*/\1/p')
+		exec 3<>"/dev/tcp/$part/$port"
+		CHECK="$(declare -f soon reads_without_rights); soon reads_without_rights" mosix-rsh $part 'bash -c "$CHECK"'
+		mosix-rsh $part pkill -STOP -x -P 1 mosix-rshd
+		mosix-rsh $part true &
+		soon reads_without_rights
+		kill $!
+	SH
+}
+step "in a job of root, a process without rights makes the handshakes at both ends" roots_job
+
 # MPICH sends with sendmsg(), and a call that the guest holds puts the sender to sleep.
 sends_freely() {
 	assert_between "$(here mosix-run --resident -n n2 python3 -c 'import resource, socket
