@@ -27,6 +27,7 @@
 #include "common/system/proc.h"
 
 #define HANG_SECONDS 10
+#define COVER_SOURCE "mosix-cover"
 
 /* ------------------------------------------------------------------ comparing */
 
@@ -42,6 +43,18 @@ static bool has_same_access(const struct mountinfo *a, const struct mountinfo *b
 	       !strstr(a->mount_options, "noexec") == !strstr(b->mount_options, "noexec");
 }
 
+/* A job gets none of the kernel's file systems, but must not see what home's mount hides. */
+static bool needs_cover(const struct mountinfo *of_home)
+{
+	return !mount_type_has_user_files(of_home->type);
+}
+
+static bool is_cover(const struct mountinfo *of_job)
+{
+	return of_job->shared &&
+	       (!strcmp(of_job->source, COVER_SOURCE) || !strcmp(basename(of_job->root), "null"));
+}
+
 /*
  * Compares two mounts at the same point. Where home has an automounter, the job may keep what that
  * has mounted on top of itself.
@@ -50,6 +63,8 @@ static bool is_equal(const struct mountinfo *of_home, const struct mountinfo *of
 {
 	if (is_automounter(of_home))
 		return true;
+	if (needs_cover(of_home))
+		return is_cover(of_job);
 	return of_home->device == of_job->device && strcmp(of_home->root, of_job->root) == 0 &&
 	       (!of_job->shared || has_same_access(of_home, of_job));
 }
@@ -65,17 +80,10 @@ static bool has_equal(const struct mount_table *table, const struct mountinfo *m
 	return false;
 }
 
-/* Administrators hide a file by binding /dev/null over it. The job cannot open the device. */
-static bool may_be_device(const struct mountinfo *m)
-{
-	return !strcmp(m->type, "devtmpfs") && m->root[1];
-}
-
 static bool is_missing(const struct mount_table *job, const struct mountinfo *of_home)
 {
-	return mount_point_is_valid(of_home->point) &&
-	       (mount_type_has_user_files(of_home->type) || may_be_device(of_home)) &&
-	       strcmp(of_home->type, MOUNT_TYPE_MFS) != 0 && !has_equal(job, of_home, true);
+	return mount_point_is_valid(of_home->point) && strcmp(of_home->type, MOUNT_TYPE_MFS) != 0 &&
+	       !has_equal(job, of_home, true);
 }
 
 static bool is_stale(const struct mount_table *home, const struct mountinfo *of_job)
@@ -214,9 +222,25 @@ static bool is_wanted(const struct update *u, const struct mountinfo *m, mode_t 
 {
 	const struct mountinfo *own = mount_table_at(&u->of_job, m->point);
 
-	if (type == S_IFDIR)
-		return !may_be_device(m);
-	return type && (!own || own->shared || may_be_device(m));
+	return type && (type == S_IFDIR || !own || own->shared || needs_cover(m));
+}
+
+/*
+ * Returns a detached mount: an empty directory, or /dev/null, which the job cannot open there. The
+ * caller is in home's mount namespace.
+ */
+static int make_cover(mode_t type)
+{
+	_cleanup_fd_ int fs = -1;
+
+	if (type != S_IFDIR)
+		return open_tree(AT_FDCWD, "/dev/null", OPEN_TREE_CLONE);
+	fs = fsopen("tmpfs", FSOPEN_CLOEXEC);
+	if (fs < 0 || fsconfig(fs, FSCONFIG_SET_STRING, "source", COVER_SOURCE, 0) < 0 ||
+	    fsconfig(fs, FSCONFIG_SET_STRING, "mode", "0555", 0) < 0 ||
+	    fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
+		return -1;
+	return fsmount(fs, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY);
 }
 
 static int set_attributes(const struct update *u, int tree, uint64_t propagation)
@@ -237,10 +261,12 @@ static int add_mount(const struct update *u, const struct mountinfo *m)
 	const unsigned int by_descriptors = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
 	const unsigned int depth = is_automounter(m) ? AT_RECURSIVE : 0;
 	_cleanup_fd_ int source = open_in(u->job->home_ns, m->point), tree = -1, target = -1;
+	const mode_t type = source < 0 ? 0 : find_type(source, "", m);
 
-	if (source < 0 || !is_wanted(u, m, find_type(source, "", m)))
+	if (!is_wanted(u, m, type))
 		return 0;
-	tree = open_tree(source, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | depth);
+	tree = needs_cover(m) ? make_cover(type)
+			      : open_tree(source, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | depth);
 	if (tree < 0 || set_attributes(u, tree, is_automounter(m) ? MS_SLAVE : MS_PRIVATE) < 0 ||
 	    set_attributes(u, tree, MS_SHARED) < 0)
 		return -errno;
@@ -263,7 +289,7 @@ static void add_missing(const struct update *u)
 		r = add_mount(u, m);
 		if (r > 0 && is_automounter(m))
 			added = m->point;
-		else if (r < 0)
+		else if (r < 0 && r != -ENOENT) /* the point may lie below a cover */
 			log_warn("Cannot mount %s in a job: %s", m->point, strerror(-r));
 	}
 }

@@ -4,6 +4,8 @@
  * because home mounted them afterwards, or because an automounter provides them. Away from home
  * /mfs crosses home's mount points, but ignores their flags. There a later mount is a bind of such
  * a point onto itself, with the flags of home's rule (mount_rules.h).
+ * In place of one of the kernel's file systems, such as proc, a job at home gets a cover: an empty
+ * directory, or a file that nobody can open.
  *
  * A later mount is marked as shared, which tells it from the container's mounts, as those are
  * private. It has no peers. Only an automounter is a slave of home's, so that the kernel passes on

@@ -220,6 +220,36 @@ covered_files() {
 }
 try "a job reads no file that a mount covers" covered_files
 
+kernel_covers() {
+	local show="cd $top/kernel; ls early-dir late-dir; cat early late 2>/dev/null; cd"
+	lab sh n1 sh -ec "mkdir -p $top/kernel/early-dir $top/kernel/late-dir; cd $top/kernel
+		echo secret | tee early late early-dir/file late-dir/file
+		mount --bind /proc/version early; mount -t sysfs sysfs early-dir"
+	shell_start kernel -n n1
+	assert_eq "$(in_job "$show" | xargs)" "early-dir: late-dir: file secret"
+	lab sh n1 sh -ec "cd $top/kernel; mount --bind /proc/version late; mount -t proc proc late-dir"
+	wait_for 10 job_says "{ $show; } | xargs" "early-dir: late-dir:"
+	for n in n2 n1; do
+		job_move kernel $n
+		assert_eq "$(in_job "$show" | xargs)" "early-dir: late-dir:"
+	done
+	lab sh n1 umount -l $top/kernel/{early,late}{,-dir}
+	wait_for 10 job_says "{ $show; } | xargs" "early-dir: file late-dir: file secret secret"
+	shell_end
+}
+try "nor what one of the kernel's file systems covers" kernel_covers
+
+# A chroot has such mounts. mosixd learns of this one in the background, a second later at most.
+below_kernel_mount() {
+	local until=$((SECONDS + 3))
+	lab sh n1 sh -ec "mkdir $top/sys; mount -t sysfs sysfs $top/sys; mount -t tmpfs tmpfs $top/sys/fs/cgroup"
+	for ((i = 0; i < 3 || SECONDS < until; i++)); do
+		for n in n1 n2; do lab sh -u alice n1 mosix-run -n $n true; done
+	done
+	lab sh n1 umount -Rl $top/sys
+}
+! campaign || try "a mount inside one of the kernel's file systems hinders no start" below_kernel_mount
+
 # As with Docker's mounts in /var/lib/docker. The open file shows that a mount of the job's start does not pass for a
 # later one because of its source.
 closed() {
@@ -260,7 +290,7 @@ filtered() {
 	wait_for 10 is_mounted_in_job root
 	lab sh n1 sh -ec "cd $top/root; mount -t proc proc proc; mount -t tmpfs tmpfs files"
 	wait_for 10 job_says "touch $top/root/files/new && echo done" "done"
-	fails is_mounted_in_job root/proc
+	assert_eq "$(in_job "ls $top/root/proc")" ""
 	lab sh n1 mount -o remount,bind,ro $top/root/files
 	wait_for 10 job_says "touch $top/root/files/new 2>&1 | grep -c Read-only" 1
 	shell_end

@@ -160,7 +160,11 @@ static void test_differences(void **state)
 		{ROOT TRIGGER(2, ""), ROOT DISK(7, 1, ""), 0},
 		{ROOT TRIGGER(2, ""), ROOT DISK(7, 1, LATER), 0},
 		{ROOT "2 1 0:2 / /run/user/5 rw - tmpfs tmpfs rw\n", ROOT, 0},
-		{ROOT "2 1 0:2 / /chroot/proc rw - proc proc rw\n", ROOT, 0},
+		{ROOT "2 1 0:2 / /chroot/proc rw - proc proc rw\n", ROOT, LATER_MOUNTS_MISSING},
+		{ROOT "2 1 0:2 / /chroot/proc rw - proc proc rw\n",
+		 ROOT "7 1 0:8 / /chroot/proc ro " LATER "- tmpfs mosix-cover rw\n", 0},
+		{ROOT "2 1 0:2 /version /secret rw - proc proc rw\n",
+		 ROOT "7 1 0:5 /null /secret rw " LATER "- devtmpfs udev rw\n", 0},
 		{ROOT "2 1 0:2 / /mfs rw - fuse.mfs mosix rw\n", ROOT, 0},
 	};
 
