@@ -3,8 +3,10 @@
 #include "ckpt/process/file_user.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdbool.h>
 #include <sys/fsuid.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -46,4 +48,18 @@ int file_user_become_root(void)
 	setfsuid(0);
 	setfsgid(0);
 	return syscall(SYS_setgroups, 0, NULL) < 0 ? -errno : 0;
+}
+
+int file_user_open(const struct file_user *user, const char *path)
+{
+	const int dumpable = prctl(PR_GET_DUMPABLE);
+	int fd = file_user_become(user);
+
+	if (fd == 0) {
+		fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+		fd = fd < 0 ? -errno : fd;
+	}
+	(void)file_user_become_root();
+	(void)prctl(PR_SET_DUMPABLE, dumpable); /* a change of IDs clears it */
+	return fd;
 }

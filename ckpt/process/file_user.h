@@ -22,4 +22,7 @@ struct file_user {
 int file_user_become(const struct file_user *user);
 int file_user_become_root(void);
 
+/* Opens @path for reading with the rights of @user. Returns the descriptor or a negative errno. */
+int file_user_open(const struct file_user *user, const char *path);
+
 #endif

@@ -14,6 +14,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/network/network.h"
 #include "daemon/network/network_priv.h"
+#include "job/container/job_spec.h"
 
 #define HOME_ADDRESSES_MAX 64
 
@@ -64,11 +65,14 @@ static struct pool current_pool(struct mosixd *d, const struct job *new)
  * The job has its own /run, so a file there must always be supplied. Any other file is replaced
  * only if it names a server that the job cannot reach.
  */
-static int set_resolver(Mosix__JobNetwork *n, struct pool pool)
+static int set_resolver(const Mosix__JobSpec *s, struct pool pool)
 {
+	const struct file_user user = job_spec_user(s);
+	_cleanup_fd_ int fd = file_user_open(&user, RESOLVER_FILE);
 	_cleanup_free_ char *path = realpath(RESOLVER_FILE, NULL), *text = NULL, *rewritten = NULL;
+	Mosix__JobNetwork *n = s->network;
 
-	if (!path || file_read_at(AT_FDCWD, path, RESOLVER_MAX, &text, NULL) < 0)
+	if (!path || fd < 0 || fd_read_all(fd, RESOLVER_MAX, &text, NULL) < 0)
 		return 0;
 	rewritten = resolver_rewrite(text, pool_gateway(pool));
 	if (!rewritten)
@@ -134,7 +138,7 @@ int address_assign(struct job *j, struct err *e)
 			"This node gives jobs no networks of their own ([network] pool is off "
 			"in mosixd.conf)");
 	used = list_used(j->d, j, pool);
-	if (!used || (!n->has_address && set_resolver(n, pool) < 0) ||
+	if (!used || (!n->has_address && set_resolver(j->spec, pool) < 0) ||
 	    set_home_addresses(n, pool) < 0)
 		return err_sys(e, -ENOMEM, "Cannot give the job an address");
 	j->d->network->pool = pool;
