@@ -19,6 +19,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/number.h"
@@ -82,18 +83,40 @@ static bool is_member(const Mosix__Admission *a, const char *group)
 	return has_group(a, g ? g->gr_gid : number_parse(group, 0, UINT32_MAX));
 }
 
+static bool is_named(const char *word, uint32_t uid, const char *name, const Mosix__Admission *a)
+{
+	if (*word == '@')
+		return is_member(a, word + 1);
+	return (name && !strcmp(word, name)) || number_parse(word, 0, UINT32_MAX) == uid;
+}
+
+/* True if the user database says that it has no such user or @group, and has not just failed. */
+static bool is_unknown(const char *word)
+{
+	errno = 0;
+	if (*word == '@' ? getgrnam(word + 1) != NULL : getpwnam(word) != NULL)
+		return false;
+	return !errno || errno == ENOENT || errno == ESRCH;
+}
+
 /* @name is NULL for a user without an account. Changes @list. */
 static bool is_allowed(char *list, uint32_t uid, const char *name, const Mosix__Admission *a)
 {
-	char *save;
-
 	if (!*list)
 		return true;
-	for (char *word = strtok_r(list, ",", &save); word; word = strtok_r(NULL, ",", &save)) {
-		if (*word == '@' && is_member(a, word + 1))
+	for (char *entry; (entry = strsep(&list, ","));) {
+		char whole[sizeof((struct conf){0}.allowed_users)];
+
+		snprintf(whole, sizeof(whole), "%s", entry);
+		for (char *p = whole; (p = strchr(p, CONF_BARE_BLANK));)
+			*p = ' ';
+		if (is_named(whole, uid, name, a))
 			return true;
-		if ((name && !strcmp(word, name)) || number_parse(word, 0, UINT32_MAX) == uid)
-			return true;
+		if (!strchr(entry, CONF_BARE_BLANK) || !is_unknown(whole))
+			continue;
+		for (char *word; (word = strsep(&entry, (char[]){CONF_BARE_BLANK, '\0'}));)
+			if (is_named(word, uid, name, a))
+				return true;
 	}
 	return false;
 }

@@ -185,7 +185,7 @@ saved_jobs() {
 step "a parked job and a lost one wait for their user's account and groups, and then go on" saved_jobs
 
 allow_list() {
-	local job jobs
+	local job jobs list
 	settings n2 'allow = alice; %%root'
 	refused "\[users\] allow" dora 'mosix-run -n n2 true'
 	lab sh -u alice n1 mosix-run -n n2 true
@@ -196,6 +196,20 @@ allow_list() {
 	wait_for 10 log_has n2 "Job $job cannot start here"
 	settings n2 'allow = bob, @project'
 	root "timeout 60 mosixctl wait $job"
+	for list in '' '"@project dora"'; do
+		settings n2 "allow = $list"
+		refused "\[users\] allow" dora 'mosix-run -n n2 true'
+	done
+	settings n2 'allow = @project dora'
+	dora 'mosix-run -n n2 true'
+	on_exit "lab sh n2 sed -i '/^project dora:/d' /etc/group"
+	lab sh n2 sh -c 'echo "project dora:x:5999:alice" >>/etc/group'
+	for list in '@project dora' 'bob, "@project dora"'; do
+		settings n2 "allow = $list"
+		refused "\[users\] allow" dora 'mosix-run -n n2 true'
+		lab sh -u alice n1 mosix-run -n n2 true
+	done
+	settings n2 'allow = bob, @project'
 	lab sh n2 userdel -fr dora
 	refused "\[users\] allow" dora 'mosix-run -n n2 true'
 	settings n2 'strict = yes\nallow = 5004'
