@@ -334,10 +334,11 @@ static int write_file(const char *path, const char *text, size_t len)
 }
 
 /*
- * Copies this node's resolver files into the job's /run. The home node's /etc/resolv.conf may be a
- * link to one of them, and a job must use the name servers of the node where it runs.
+ * Copies this node's resolver files into the job's /run, if @user may read them. The home node's
+ * /etc/resolv.conf may be a link to one of them, and a job must use the name servers of the node
+ * where it runs.
  */
-static void copy_resolver(const char *run)
+static void copy_resolver(const char *run, const struct file_user *user)
 {
 	static const char *const names[] = {
 		"/systemd/resolve/stub-resolv.conf",
@@ -348,11 +349,14 @@ static void copy_resolver(const char *run)
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
 		_cleanup_free_ char *text = NULL, *from = NULL, *to = NULL;
+		_cleanup_fd_ int fd = -1;
 		size_t len;
 
 		if (path_join(&from, "/run", names[i]) < 0 || path_join(&to, run, names[i]) < 0)
 			continue;
-		if (file_read_at(AT_FDCWD, from, 1u << 16, &text, &len) < 0)
+		if (path_exists(from))
+			fd = file_user_open(user, from);
+		if (fd < 0 || fd_read_all(fd, 1u << 16, &text, &len) < 0)
 			(void)unlink(to);
 		else
 			(void)write_file(to, text, len);
@@ -510,7 +514,7 @@ static int share_run(struct container *c, const struct container_trees *t, struc
 	const int r = share_directory(c, t->tree, "/run/lock", e);
 	char point[32];
 
-	snprintf(point, sizeof(point), "/run/user/%u", t->uid);
+	snprintf(point, sizeof(point), "/run/user/%u", t->user.uid);
 	return r < 0 ? r : share_directory(c, t->tree, point, e);
 }
 
@@ -536,7 +540,7 @@ static int write_rsh_key(const struct container_trees *t)
 	static const char path[] = CONTAINER_DIR "/ext" CONF_RSH_KEY;
 	const int r = file_replace_at(AT_FDCWD, path, t->rsh_key, strlen(t->rsh_key), 0400);
 
-	return r == 0 && lchown(path, t->uid, (gid_t)-1) < 0 ? -errno : r;
+	return r == 0 && lchown(path, t->user.uid, (gid_t)-1) < 0 ? -errno : r;
 }
 
 /* Gives a resident job its node's devices, and its own /etc/hosts. */
@@ -577,9 +581,9 @@ static int add_gpus(struct container *c, const struct container_trees *t, struct
 	int r = 0;
 
 	for (size_t i = 0; r >= 0 && i < t->gpu_count; i++)
-		r = node_devices_give(CONTAINER_DIR "/ext/dev", t->gpus[i], t->uid, e);
+		r = node_devices_give(CONTAINER_DIR "/ext/dev", t->gpus[i], t->user.uid, e);
 	for (; r >= 0 && *common; common++)
-		r = node_devices_give(CONTAINER_DIR "/ext/dev", *common, t->uid, e);
+		r = node_devices_give(CONTAINER_DIR "/ext/dev", *common, t->user.uid, e);
 	return r >= 0 && gpu_is_nvidia(t->gpus[0]) ? driver_files_add(c, e) : r;
 }
 
@@ -599,7 +603,7 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	const bool shares_dev = shares && t->bound_to_home && !t->gpu_count && can_share_dev();
 	int r;
 
-	copy_resolver(CONTAINER_DIR "/ext/run");
+	copy_resolver(CONTAINER_DIR "/ext/run", &t->user);
 	r = bind_from(c, t->tree, c->root);
 	if (r < 0)
 		return err_sys(e, r, "cannot bind %s, the home node's tree", t->tree);
@@ -678,9 +682,9 @@ int container_build(struct container *ret, const struct container_trees *t, stru
 	return 0;
 }
 
-bool container_refresh(const struct container *c)
+bool container_refresh(const struct container *c, const struct file_user *user)
 {
-	copy_resolver(CONTAINER_DIR "/ext/run");
+	copy_resolver(CONTAINER_DIR "/ext/run", user);
 	return mount_origins_are_unchanged(c->origins);
 }
 

@@ -24,6 +24,7 @@
 #include <sys/types.h>
 
 #include "ckpt/engine/engine.h"
+#include "ckpt/process/file_user.h"
 #include "ckpt/process/own_shm.h"
 #include "common/err.h"
 #include "common/rights/namespace_owner.h"
@@ -124,8 +125,8 @@ struct container_trees {
 	const char *rsh_key;   /* that of CONF_RSH_KEY, or NULL */
 	const char *scratch;   /* the node's folder for --scratch; or NULL */
 	bool bound_to_home; /* it gets this node's /dev unless it has GPUs, and shares as below */
-	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @uid */
-	uid_t uid;
+	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @user */
+	struct file_user user;
 	bool shares_shm; /* it gets home's /dev/shm, and has its own at OWN_SHM_IN_FAMILY */
 };
 
@@ -137,7 +138,7 @@ int container_add_file(struct container *c, const char *source, const char *poin
  * Makes a container that was built in advance fit for a start now. Returns false if a new one would
  * bind other directories.
  */
-bool container_refresh(const struct container *c);
+bool container_refresh(const struct container *c, const struct file_user *user);
 /* Removes an unused container, or what a failed build has left, so that another can be built. */
 int container_discard(struct container *c, struct err *e);
 

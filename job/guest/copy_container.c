@@ -48,7 +48,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.rules = spec->mount_rules,
 		.rule_count = spec->n_mount_rules,
 		.shares_run = spec->shares_run,
-		.uid = spec->uid,
+		.user = job_spec_user(spec),
 		.sealed = spec->uid ? spec->sealed_trees : 0,
 		.shares_shm = job_spec_shares_shm(spec),
 	};
@@ -102,9 +102,10 @@ void copy_container_prepare(const Mosix__GuestPrepare *m)
 int copy_container_build(struct container *ret, const struct job_copy *c,
 			 const Mosix__GuestAssign *a, struct err *e)
 {
+	const struct file_user user = job_spec_user(c->spec);
 	int r = 0;
 
-	if (ready.container.dir && container_refresh(&ready.container) &&
+	if (ready.container.dir && container_refresh(&ready.container, &user) &&
 	    (!ready.init || ready_init_is_intact(ready.init, &ready.container))) {
 		*ret = ready.container;
 		return 0;

@@ -42,6 +42,26 @@ finds_home() {
 }
 step "home's name leads to home, even if home's /etc/hosts gives it a loopback address" finds_home
 
+# Root makes the job's copies of these files. Their modes say that everybody may read them.
+private_names() {
+	local file=/run/resolvconf/resolv.conf
+	on_exit "lab sh n1 sh -c 'setfacl -b /etc/hosts /etc/resolv.conf; cat /root/resolv.conf >/etc/resolv.conf; rm -rf ${file%/*}'"
+	printf '127.0.1.1 n1 # marker\n127.0.0.9 marker\n%s\n' "$(grep -vw n1 <<<"$hosts")" | set_hosts
+	lab sh n1 sh -ec "cp /etc/resolv.conf /root; mkdir ${file%/*}
+		printf 'search marker\nnameserver 127.0.0.53\n' | tee $file >/etc/resolv.conf
+		chmod 644 $file; setfacl -m u:alice:--- /etc/hosts /etc/resolv.conf $file"
+	finds() { assert_match "$(here mosix-run "${@:3}" grep -c marker "$2" 2>&1)" "$1" "$user's $2"; }
+	user=bob finds '^1$' /etc/hosts --resident -n n2
+	user=bob finds '^1$' /etc/resolv.conf --net -n n1
+	user=bob finds '^1$' $file -n n1
+	finds "Permission denied" /etc/hosts --resident -n n2
+	finds "Permission denied" /etc/resolv.conf --net -n n1
+	finds "No such file" $file -n n1
+	lab sh n1 setfacl -b /etc/hosts
+	set_hosts <<<"$hosts"
+}
+step "a job gets no copy of /etc/hosts or resolv.conf that its user may not read" private_names
+
 server='import socket; c = socket.create_server(("127.0.0.1", 7431)).accept()[0]; c.send(b"here"); c.recv(1)'
 answers() { [ "$(lab sh n2 bash -c 'head -c 4 </dev/tcp/127.0.0.1/7431')" = here ]; }
 listens() {
