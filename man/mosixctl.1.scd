@@ -195,8 +195,9 @@ filter the list of *ps*.
 
 *logs* [*-fj*] _PID_|_JOB_
 	Print the output file of a detached job, also for a week after its end, and on any node.
-	The command reads the file with the rights of the job's user. *--json* prints _file_, its last
-	64 KiB as _text_, and _skipped_bytes_.
+	The command reads the file with the rights of the job's user, and refuses a path through
+	_/proc_, such as _/dev/stdout_. *--json* prints _file_, its last 64 KiB
+	as _text_, and _skipped_bytes_.
 
 *wait* [*-jq*] _PID_|_JOB_...
 	Wait for the jobs to end, even across a restart of *mosixd*, and exit with the status of the

@@ -106,7 +106,10 @@ reload. While the user database does not answer, its last answer applies.
 	A new installation has *yes* in its file. Default: *no*. With *yes*:
 
 	- A user needs an account at home, and must pass the *account* rules in /etc/pam.d/mosix on
-	  each node that knows the user. An outdated password does not matter.
+	  each node that knows the user. A password that is due does not matter and skips no rule,
+	  and *pam_faillock* keeps its count. With Active Directory, SSSD admits those whom it
+	  admits to *sshd*, unless sssd.conf has a line such as *ad_gpo_map_batch = +mosix*.
+	  FreeIPA without the rule *allow_all* must allow the HBAC service *mosix*.
 	- A job gets no group of its caller that the database lists without the user. A parked or
 	  lost job waits while it has such a group.
 	- A caller in a sandbox is refused, root too, because its job would be free of the sandbox.
