@@ -4,15 +4,17 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "ckpt/preload/restore/clock_offsets.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -20,7 +22,6 @@
 #include "common/net/message.h"
 #include "common/system/proc.h"
 
-#define NSEC INT64_C(1000000000)
 #define TIME_MAX (INT64_MAX / 2) /* the kernel's limit for the clocks of a time namespace */
 #define ATTRIBUTE "trusted.mosix.clocks"
 #define KERNELS_MAX 64 /* the first ones stay: they have the smallest errors */
@@ -33,24 +34,6 @@ void job_clocks_note(struct clock_readings *r, enum clocks_moment moment)
 
 /* ------------------------------------------------------------------ this kernel */
 
-/* Reads the offsets of the time namespace of @pid. */
-static int read_offsets(pid_t pid, struct clock_times *ret)
-{
-	_cleanup_free_ char *text = NULL;
-	int64_t sec[2], nsec[2];
-	int r;
-
-	r = file_read_at(AT_FDCWD, proc_path(pid, "timens_offsets").s, 256, &text, NULL);
-	if (r < 0)
-		return r;
-	/* NOLINTNEXTLINE(cert-err34-c): the kernel wrote these numbers */
-	if (sscanf(text, "monotonic %" SCNd64 " %" SCNd64 " boottime %" SCNd64 " %" SCNd64, &sec[0],
-		   &nsec[0], &sec[1], &nsec[1]) != 4)
-		return -EBADMSG;
-	*ret = (struct clock_times){sec[0] * NSEC + nsec[0], sec[1] * NSEC + nsec[1]};
-	return 0;
-}
-
 /*
  * Converts the worker's readings to the clocks of a time namespace with the offsets @to. The worker
  * has offsets of its own if its node is a container.
@@ -58,32 +41,34 @@ static int read_offsets(pid_t pid, struct clock_times *ret)
 static int convert_readings(struct clock_readings *readings, struct clock_times to)
 {
 	struct clock_times own;
-	const int r = read_offsets(getpid(), &own);
+	const int r = time_offsets_read(OWN_TIME_OFFSETS, &own);
 
-	for (size_t i = 0; r == 0 && i < _CLOCKS_MOMENTS; i++) {
-		struct clock_times *t = &readings->at[i];
-
-		if (!t->monotonic_ns)
-			continue;
-		t->monotonic_ns += to.monotonic_ns - own.monotonic_ns;
-		t->boottime_ns += to.boottime_ns - own.boottime_ns;
-	}
+	for (size_t i = 0; r == 0 && i < _CLOCKS_MOMENTS; i++)
+		if (readings->at[i].monotonic_ns)
+			readings->at[i] = clock_times_shift(readings->at[i], own, to);
 	return r;
 }
 
-/* Identifies the running kernel, and with it the origin of its clocks. */
+/* A boot ID identifies a running kernel, and with it the origin of its clocks. */
+static uint64_t hash_boot_id(const char *id)
+{
+	char line[64];
+
+	snprintf(line, sizeof(line), "%.*s\n", (int)strcspn(id, "\n"), id);
+	return XXH3_64bits(line, strlen(line));
+}
+
 static int identify_kernel(uint64_t *ret)
 {
 	_cleanup_free_ char *id = NULL;
-	size_t len;
-	const int r = file_read_at(AT_FDCWD, "/proc/sys/kernel/random/boot_id", 128, &id, &len);
+	const int r = file_read_at(AT_FDCWD, "/proc/sys/kernel/random/boot_id", 128, &id, NULL);
 
 	if (r == 0)
-		*ret = XXH3_64bits(id, len) + TEST_NUMBER("node/kernel", 0);
+		*ret = hash_boot_id(id) + TEST_NUMBER("node/kernel", 0);
 	return r;
 }
 
-/* ------------------------------------------------------------------ the source */
+/* ------------------------------------------------------------------ between moves */
 
 static Worker__ClockTimes pack_times(struct clock_times t)
 {
@@ -95,13 +80,46 @@ static Worker__ClockTimes pack_times(struct clock_times t)
 	return m;
 }
 
-/* Adds the job's offsets on earlier kernels to @c, and @current for this kernel. */
-static int add_offsets(Worker__Clocks *c, const char *cgroup, struct clock_times current)
+static int remember_offsets(const Worker__Clocks *clocks, const char *cgroup)
+{
+	_cleanup_free_ uint8_t *packed = NULL;
+	size_t len;
+	const int r = msg_pack(&clocks->base, &packed, &len);
+
+	if (r < 0 || len > ATTRIBUTE_SIZE)
+		return r < 0 ? r : -E2BIG;
+	return setxattr(cgroup, ATTRIBUTE, packed, len, 0) < 0 ? -errno : 0;
+}
+
+static Worker__Clocks *recall_offsets(const char *cgroup)
 {
 	uint8_t packed[ATTRIBUTE_SIZE];
 	const ssize_t len = getxattr(cgroup, ATTRIBUTE, packed, sizeof(packed));
-	_cleanup_(msg_freep) Worker__Clocks *earlier =
-		len > 0 ? msg_unpack(&worker__clocks__descriptor, packed, (size_t)len) : NULL;
+
+	return len > 0 ? msg_unpack(&worker__clocks__descriptor, packed, (size_t)len) : NULL;
+}
+
+int job_clocks_begin(const char *cgroup, struct clock_times here, struct clock_times at_home,
+		     const char *home_boot_id)
+{
+	Worker__ClockTimes home = pack_times(at_home), own = pack_times(here);
+	Worker__Clocks clocks = WORKER__CLOCKS__INIT;
+	Worker__ClockTimes *offsets[] = {&home, &own};
+	const int r = identify_kernel(&own.kernel);
+
+	home.has_kernel = own.has_kernel = true;
+	home.kernel = hash_boot_id(home_boot_id);
+	clocks.offsets = offsets;
+	clocks.n_offsets = ARRAY_SIZE(offsets);
+	return r < 0 ? r : remember_offsets(&clocks, cgroup);
+}
+
+/* ------------------------------------------------------------------ the source */
+
+/* Adds the job's offsets on earlier kernels to @c, and @current for this kernel. */
+static int add_offsets(Worker__Clocks *c, const char *cgroup, struct clock_times current)
+{
+	_cleanup_(msg_freep) Worker__Clocks *earlier = recall_offsets(cgroup);
 	Worker__ClockTimes here = pack_times(current);
 	const int r = identify_kernel(&here.kernel);
 
@@ -122,12 +140,12 @@ int job_clocks_save(const struct clock_readings *sent, pid_t init, const char *c
 {
 	struct clock_readings readings = *sent;
 	struct clock_times offsets;
-	int r = read_offsets(init, &offsets);
+	int r = time_offsets_read(proc_path(init, "timens_offsets").s, &offsets);
 
 	if (r == 0)
 		r = convert_readings(&readings, offsets);
 	if (r < 0)
-		return r == -ENOENT ? 0 : r;
+		return r == -ENOENT ? -EOPNOTSUPP : r;
 	extra->clocks = malloc(sizeof(*extra->clocks));
 	if (!extra->clocks)
 		return -ENOMEM;
@@ -164,6 +182,13 @@ static void raise_offsets(struct clock_times *offsets, const Worker__ClockTimes 
 	offsets->boottime_ns = MAX(offsets->boottime_ns, t->boottime - base.boottime_ns);
 }
 
+static void raise_to_earlier(struct clock_times *offsets, const Worker__Clocks *c, uint64_t kernel)
+{
+	for (size_t i = 0; i < c->n_offsets; i++)
+		if (c->offsets[i]->kernel == kernel && is_in_range(c->offsets[i]))
+			raise_offsets(offsets, c->offsets[i], (struct clock_times){0});
+}
+
 bool job_clocks_choose(const struct clock_readings *arrived, const Worker__Clocks *clocks,
 		       uint64_t kernel, struct clock_times *ret)
 {
@@ -173,56 +198,28 @@ bool job_clocks_choose(const struct clock_readings *arrived, const Worker__Clock
 	for (size_t i = 0; i < _CLOCKS_MOMENTS; i++)
 		if (is_read_at_both_ends(arrived, clocks, i))
 			raise_offsets(ret, clocks->readings[i], arrived->at[i]);
-	for (size_t i = 0; i < clocks->n_offsets; i++)
-		if (clocks->offsets[i]->kernel == kernel && is_in_range(clocks->offsets[i]))
-			raise_offsets(ret, clocks->offsets[i], (struct clock_times){0});
+	raise_to_earlier(ret, clocks, kernel);
 	return true;
-}
-
-/* Writes a line of timens_offsets, in which the nanoseconds must not be negative. */
-static int write_offset(int fd, const char *clock, int64_t ns)
-{
-	const int64_t rest = (ns % NSEC + NSEC) % NSEC, sec = ns / NSEC - (ns % NSEC < 0);
-
-	return dprintf(fd, "%s %" PRId64 " %" PRId64 "\n", clock, sec, rest) < 0 ? -errno : 0;
-}
-
-static int write_offsets(struct clock_times offsets)
-{
-	_cleanup_fd_ int fd =
-		open(CLOCK_OFFSETS_FILE, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	const int r = fd < 0 ? -errno : write_offset(fd, "monotonic", offsets.monotonic_ns);
-
-	return r < 0 ? r : write_offset(fd, "boottime", offsets.boottime_ns);
-}
-
-/* A failure is no reason to refuse the job: it only loses the frames' times on the way. */
-static void remember_offsets(const Worker__Clocks *clocks, const char *cgroup)
-{
-	_cleanup_free_ uint8_t *packed = NULL;
-	size_t len;
-
-	if (msg_pack(&clocks->base, &packed, &len) == 0 && len <= ATTRIBUTE_SIZE)
-		(void)setxattr(cgroup, ATTRIBUTE, packed, len, 0);
 }
 
 int job_clocks_prepare(const struct clock_readings *arrived, const Worker__Clocks *clocks,
 		       const char *cgroup)
 {
+	_cleanup_(msg_freep) Worker__Clocks *begun = clocks ? NULL : recall_offsets(cgroup);
+	struct clock_times offsets = {-TIME_MAX, -TIME_MAX};
 	struct clock_readings readings = *arrived;
-	struct clock_times offsets;
 	uint64_t kernel;
-	int r;
+	int r = convert_readings(&readings, (struct clock_times){0});
 
-	if (!clocks)
-		return 0;
-	r = convert_readings(&readings, (struct clock_times){0});
 	if (r == 0)
 		r = identify_kernel(&kernel);
-	if (r < 0)
-		return r == -ENOENT ? 0 : r;
-	if (!job_clocks_choose(&readings, clocks, kernel, &offsets))
+	if (r < 0 || (!clocks && !begun))
+		return r == -ENOENT ? -EOPNOTSUPP : r;
+	if (begun)
+		raise_to_earlier(&offsets, begun, kernel);
+	else if (!job_clocks_choose(&readings, clocks, kernel, &offsets))
 		return -EBADMSG;
-	remember_offsets(clocks, cgroup);
-	return write_offsets(offsets);
+	else /* a failure only loses the frames' times on the way */
+		(void)remember_offsets(clocks, cgroup);
+	return time_offsets_write(CLOCK_OFFSETS_FILE, O_CREAT | O_EXCL, offsets);
 }

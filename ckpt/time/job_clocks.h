@@ -13,7 +13,10 @@
  * nodes, and gets at least these when it returns. Between moves they are in an extended attribute
  * of its cgroup. If the clocks of the nodes drift apart, the job follows the fastest one.
  *
- * The clocks of a job that is restored from a checkpoint continue where they were saved.
+ * A job that starts on another node has its offsets for home from the beginning.
+ *
+ * The clocks of a job that is restored from a checkpoint continue where they were saved. Those of
+ * its children are then set forward to its own.
  */
 #ifndef MOSIX_CKPT_TIME_JOB_CLOCKS_H
 #define MOSIX_CKPT_TIME_JOB_CLOCKS_H
@@ -22,6 +25,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/time/time_namespace.h"
 #include "ckpt/worker.pb-c.h"
 
 /* The frames (ckpt/transfer/transfer.h) at which both workers read their clocks. */
@@ -29,10 +33,6 @@ enum clocks_moment {
 	CLOCKS_AT_NEED,  /* has the connection to itself */
 	CLOCKS_AT_STATE, /* follows the freeze, but may wait behind pages */
 	_CLOCKS_MOMENTS,
-};
-
-struct clock_times {
-	int64_t monotonic_ns, boottime_ns;
 };
 
 /* A worker's own clocks at each moment; zero if that frame was not sent. */
@@ -43,16 +43,23 @@ struct clock_readings {
 void job_clocks_note(struct clock_readings *r, enum clocks_moment moment);
 
 /*
- * Source: sets extra->clocks for the job with the first process @init in @cgroup, unless the kernel
- * has no time namespaces. Returns 0 or a negative errno.
+ * Notes the offsets that a new copy in @cgroup needs on this kernel, and on the one at its home.
+ * Returns 0 or a negative errno.
+ */
+int job_clocks_begin(const char *cgroup, struct clock_times here, struct clock_times at_home,
+		     const char *home_boot_id);
+
+/*
+ * Source: sets extra->clocks for the job with the first process @init in @cgroup. Returns 0 or a
+ * negative errno; -EOPNOTSUPP if the kernel has no time namespaces.
  */
 int job_clocks_save(const struct clock_readings *sent, pid_t init, const char *cgroup,
 		    Worker__Extra *extra);
 
 /*
  * Destination, before criu restores the job into @cgroup: leaves the offsets for
- * ckpt/preload/restore/clock_offsets.c. Does nothing if @clocks is NULL. Returns 0 or a negative
- * errno.
+ * ckpt/preload/restore/clock_offsets.c. @clocks is NULL for a checkpoint. Returns 0 or a negative
+ * errno; -EOPNOTSUPP as above.
  */
 int job_clocks_prepare(const struct clock_readings *arrived, const Worker__Clocks *clocks,
 		       const char *cgroup);

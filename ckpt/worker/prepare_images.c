@@ -132,7 +132,9 @@ int destination_fix_images(struct destination *d)
 	if (r == -ENOSPC)
 		return err_set(&d->err, r,
 			       "The destination does not have enough memory for the job.");
-	if (r == 0)
-		r = job_clocks_prepare(&d->clocks, d->extra->clocks, d->w->cgroup);
-	return r < 0 ? err_sys(&d->err, r, "The job's images cannot be read") : 0;
+	if (r < 0)
+		return err_sys(&d->err, r, "The job's images cannot be read");
+	r = job_clocks_prepare(&d->clocks, d->extra->clocks, d->w->cgroup);
+	return r < 0 ? err_sys(&d->err, r, "Cannot give the job its clocks in a time namespace")
+		     : 0;
 }

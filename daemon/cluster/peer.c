@@ -31,6 +31,7 @@
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/cluster/peer_clocks.h"
 #include "proto/messages.h"
 
 #define PEER_VERSION_MIN 1
@@ -49,6 +50,7 @@ struct peer {
 	struct conn *conn;
 	struct ev_timer deadline; /* timeout for Hello */
 	struct ev_periodic tick;  /* sends Ping once the link is up */
+	struct peer_clocks clocks;
 	struct in_addr addr;
 	unsigned int silent_seconds; /* seconds since the last frame */
 	bool dialled;
@@ -128,6 +130,11 @@ struct conn *peer_conn(struct peer *p)
 	return p->conn;
 }
 
+const struct peer_clocks *peer_clocks(const struct peer *p)
+{
+	return &p->clocks;
+}
+
 bool peer_is_stalled(const struct peer *p)
 {
 	return p->stalled;
@@ -182,12 +189,15 @@ static void peer_send_ping(struct peer *p)
 {
 	Mosix__Load load = MOSIX__LOAD__INIT;
 	Mosix__Ping m = MOSIX__PING__INIT;
+	Mosix__ClockTimes clocks;
 
 	advertised_load_fill(p->d, p->node ? p->node->number : 0, &load);
 	m.load = &load;
 	m.has_time_ms = m.has_behind_ms = true;
 	m.time_ms = wall_ms();
 	m.behind_ms = p->node ? (uint64_t)p->node->ahead_ms : 0;
+	clocks = peer_clocks_now();
+	m.clocks = &clocks;
 	conn_send(p->conn, MOSIX__MSG_TYPE__MSG_PING, &m.base, -1);
 }
 
@@ -319,6 +329,7 @@ static int peer_on_ping(struct peer *p, const struct chan_frame *f)
 	m = msg_unpack(&mosix__ping__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
+	peer_clocks_note(&p->clocks, m->clocks);
 	node_take_load(p->node, m->load);
 	take_times(p->node, m->time_ms, m->behind_ms);
 	return 0;

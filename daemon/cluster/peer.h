@@ -14,6 +14,7 @@ struct conn;
 struct mosixd;
 struct node;
 struct peer;
+struct peer_clocks;
 
 /* Starts a link on an accepted connection whose preamble has been read. Takes ownership of @fd. */
 void peer_accept(struct mosixd *d, int fd, struct in_addr from);
@@ -26,6 +27,7 @@ void peer_drop(struct peer *p, const char *why);
 /* The @why for dropping a link that has no fault. */
 #define NOT_WANTED "no longer wanted"
 struct conn *peer_conn(struct peer *p);
+const struct peer_clocks *peer_clocks(const struct peer *p);
 /* Returns true from a missed Ping until both directions work again. */
 bool peer_is_stalled(const struct peer *p);
 /* Returns how many links with @addr are not up yet, and their total in *@ret_all. */

@@ -20,6 +20,8 @@
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/cluster/peer.h"
+#include "daemon/cluster/peer_clocks.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/sample/sample.h"
 #include "job/link/link.h"
@@ -92,6 +94,15 @@ static int check_admission(struct mosixd *d, uint32_t home, const Mosix__GuestSt
 	return ASK(d, admit_job, d, &j, m->claimed_load, e);
 }
 
+static int resolve_clocks(struct mosixd *d, uint32_t home, Mosix__StartClocks *m)
+{
+	const struct node *n = nodes_find(d, home);
+
+	if (home == d->config.self)
+		return start_clocks_resolve(m, NULL);
+	return n && n->peer ? start_clocks_resolve(m, peer_clocks(n->peer)) : -ENOTCONN;
+}
+
 int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 {
 	_cleanup_fd_ int bundle = -1;
@@ -110,6 +121,8 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	if (c || FAIL_POINT("daemon/start/arrived") < 0)
 		return 0;
 	m->spec->cards = 0;
+	if (m->clocks && (r = resolve_clocks(d, from, m->clocks)) < 0)
+		return r;
 	if (m->grant || (m->spec->queue && m->spec->queue->gpus))
 		r = ASK(d, take_room, d, from, m->spec, m->grant, &e);
 	if (r == 0)

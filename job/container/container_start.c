@@ -314,6 +314,11 @@ void container_explain(const struct container *c, const struct init_spec *spec,
 	case INIT_STAGE_CREDENTIALS:
 		err_sys(e, -error, "cannot become user %u", spec->uid);
 		break;
+	case INIT_STAGE_CLOCKS:
+		err_sys(e, -error,
+			"cannot give the job its home's clocks, for which the node needs "
+			"CONFIG_TIME_NS and enough user.max_time_namespaces");
+		break;
 	case INIT_STAGE_LIMITS:
 		err_sys(e, -error, "cannot set resource limit %u", ie->detail);
 		break;

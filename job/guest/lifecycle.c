@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "ckpt/process/interrupted_calls.h"
+#include "ckpt/time/job_clocks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -54,10 +55,11 @@
 
 static struct {
 	struct init_spec init_spec;
-	int error_fd;  /* brings init's error while the program starts */
-	int init_fd;   /* pidfd */
-	int watch_fd;  /* inotify on the state file and the lent pipes */
-	int mounts_fd; /* the mount namespace of the job */
+	Mosix__StartClocks *clocks; /* or NULL */
+	int error_fd;               /* brings init's error while the program starts */
+	int init_fd;                /* pidfd */
+	int watch_fd;               /* inotify on the state file and the lent pipes */
+	int mounts_fd;              /* the mount namespace of the job */
 	ev_io error_io, init_io, watch_io;
 	ev_timer events_taken;
 	uint32_t status;  /* wait status of the last change that init reported */
@@ -229,6 +231,22 @@ static int open_state_watch(const struct guest *g, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot watch the job's state") : 0;
 }
 
+static struct clock_times offsets_of(const Mosix__ClockTimes *m)
+{
+	return (struct clock_times){m->monotonic_ns, m->boottime_ns};
+}
+
+/* Leaves the offsets for a restore and for later moves. */
+static int note_clocks(const struct guest *g, struct err *e)
+{
+	const Mosix__StartClocks *c = life.clocks;
+	const int r = !c ? 0
+			 : job_clocks_begin(g->copy.cgroup, offsets_of(c->offsets),
+					    offsets_of(c->home_offsets), c->home_boot_id);
+
+	return r < 0 ? err_sys(e, r, "cannot note the job's clocks in %s", g->copy.cgroup) : 0;
+}
+
 int guest_build_container(struct guest *g, struct err *e)
 {
 	int r;
@@ -243,7 +261,9 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = cgroup_create(g->copy.cgroup);
 	if (r < 0)
 		return err_sys(e, r, "cannot create the control group %s", g->copy.cgroup);
-	r = network_prepare(g->network, e);
+	r = note_clocks(g, e);
+	if (r >= 0)
+		r = network_prepare(g->network, e);
 	if (r >= 0)
 		r = copy_container_build(&g->copy.container, &g->copy, g->assignment, e);
 	if (r >= 0)
@@ -332,6 +352,9 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		r = travel_start(g->travel, &carried, e);
 	if (r < 0)
 		return r;
+	life.init_spec.has_clock_offsets = life.clocks;
+	if (life.clocks)
+		life.init_spec.clock_offsets = offsets_of(life.clocks->offsets);
 	tether = g->copy.spec->split ? NULL : tether_filter(g->tether);
 	if (tether) {
 		life.init_spec.tether = tether->filter;
@@ -381,6 +404,8 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	}
 	job_mark_clear(g->copy.job, JOB_MARK_UNSTARTED);
 	g->copy.spec = steal_ptr(m->spec);
+	if (m->clocks && m->clocks->offsets)
+		life.clocks = steal_ptr(m->clocks);
 	network_begin(g->network, 0);
 	deputy_fds_note(&g->copy, m->deputy);
 	if (m->restore) {

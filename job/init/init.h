@@ -32,6 +32,7 @@
 #include <sys/types.h>
 
 #include "ckpt/preload/environment.h"
+#include "ckpt/time/time_namespace.h"
 #include "common/pack.h"
 #include "job/init/script_digest.h"
 #include "job/link/link.h"
@@ -88,6 +89,7 @@ enum init_stage {
 	INIT_STAGE_OUTPUT,
 	INIT_STAGE_DESCRIPTOR, /* detail: its number */
 	INIT_STAGE_SCRIPT,     /* only a warning; detail: its index; error: 0 if it is readable */
+	INIT_STAGE_CLOCKS,
 	_INIT_STAGE_MAX,
 };
 
@@ -148,6 +150,8 @@ struct init_spec {
 	size_t tether_size; /* in bytes; 0: none */
 	struct init_script scripts[SCRIPTS_MAX];
 	size_t script_count;
+	bool has_clock_offsets; /* the job gets a time namespace */
+	struct clock_times clock_offsets;
 	const char *cwd;
 	const char *output;  /* file for standard output and error; NULL = keep them */
 	bool keeps_output;   /* that file is not emptied first */

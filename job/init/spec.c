@@ -17,6 +17,7 @@
 #define SPEC_VERSION_AUTOMATIC 5u
 #define SPEC_VERSION_CLOSED_INPUT 6u
 #define SPEC_HAS_SCRIPTS 0x100u /* added to any version */
+#define SPEC_HAS_CLOCKS 0x200u  /* likewise */
 
 static void pack_string(struct packer *p, const char *s)
 {
@@ -78,7 +79,8 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 {
 	const uint32_t version = lowest_version(s);
 
-	pack_u32(p, version | (s->script_count ? SPEC_HAS_SCRIPTS : 0));
+	pack_u32(p, version | (s->script_count ? SPEC_HAS_SCRIPTS : 0) |
+			    (s->has_clock_offsets ? SPEC_HAS_CLOCKS : 0));
 	pack_u32(p, s->uid);
 	pack_u32(p, s->gid);
 	pack_u32(p, (uint32_t)s->group_count);
@@ -107,6 +109,10 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 		pack_u8(p, s->closed_input);
 	if (s->script_count)
 		pack_scripts(p, s);
+	if (s->has_clock_offsets) {
+		pack_u64(p, (uint64_t)s->clock_offsets.monotonic_ns);
+		pack_u64(p, (uint64_t)s->clock_offsets.boottime_ns);
+	}
 	pack_string(p, s->cwd);
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
@@ -201,7 +207,7 @@ static void unpack_scripts(struct unpacker *u, struct init_spec *s)
 
 static int unpack_all(struct unpacker *u, struct init_spec *s)
 {
-	const uint32_t head = unpack_u32(u), version = head & ~SPEC_HAS_SCRIPTS;
+	const uint32_t head = unpack_u32(u), version = head & ~(SPEC_HAS_SCRIPTS | SPEC_HAS_CLOCKS);
 
 	if (version < SPEC_VERSION || version > SPEC_VERSION_CLOSED_INPUT)
 		return -EPROTO;
@@ -232,6 +238,11 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 	s->closed_input = version >= SPEC_VERSION_CLOSED_INPUT && unpack_bool(u);
 	if (head & SPEC_HAS_SCRIPTS)
 		unpack_scripts(u, s);
+	s->has_clock_offsets = head & SPEC_HAS_CLOCKS;
+	if (s->has_clock_offsets) {
+		s->clock_offsets.monotonic_ns = (int64_t)unpack_u64(u);
+		s->clock_offsets.boottime_ns = (int64_t)unpack_u64(u);
+	}
 	s->cwd = unpack_string(u);
 	s->program = unpack_string(u);
 	s->argv = unpack_strings(u);

@@ -353,8 +353,11 @@ struct started init_start(void)
 	const struct init_spec *s = &l.spec;
 	const int tty = terminal_fd();
 	struct started job = {.wait_all = s->wait_all, .automatic = s->automatic};
-	const int r = init_bound_capabilities();
+	int r = s->has_clock_offsets ? time_namespace_enter_new(s->clock_offsets) : 0;
 
+	if (r < 0)
+		init_fail(INIT_STAGE_CLOCKS, 0, -r);
+	r = init_bound_capabilities();
 	if (r < 0)
 		init_fail(INIT_STAGE_CREDENTIALS, 0, -r);
 	(void)setsid();

@@ -1,7 +1,8 @@
 #!/bin/bash
-# Checks moves between unequal nodes. Nodes of a lab share CPU and kernel, so they only pretend to differ; it/machines
-# has real differences.
-# everyday: a job's clocks keep running through moves, and it keeps its permission to use AMX
+# Checks moves between unequal nodes. Nodes of a lab have their own uptimes, but share CPU and kernel, so there they only
+# pretend to differ; it/machines has real differences.
+# everyday: a job has its home's clocks wherever it starts, moves or is restored, and it keeps its permission to use AMX
+# shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
@@ -17,16 +18,92 @@ on_exit 'each_node_up rm -rf /run/mosix-fail; restart_n2 >/dev/null'
 
 # ---------------------------------------------------------------- clocks
 
-# All kernels of a lab have the same clocks, so the offsets are what the job has lost.
+# Home's kernel keeps its real identity, which a starting job is told.
+for n in 2 3; do test_number node/kernel $n n$n; done
+
+with_clocks() {
+	new_directory
+	lab push n1 "$test_dir/../payload/same_clocks.py" "$job_base/work/$name/same"
+	lab push n1 "$test_dir/../payload/clocks.py" "$job_base/work/$name/clocks.py"
+	lab sh n1 chown -R alice: "$job_base/work/$name"
+}
+
+# n2 has been up for longer than home, and n3 for less.
+starts() {
+	local node
+	with_clocks
+	for node in n2 n3; do here ./same mosix-run -n $node ./same; done
+	lab sh n1 env -C "$job_base/work/$name" unshare --time --monotonic 5000000 --boottime 7000000 --fork \
+		./same mosix-run -n n1 ./same
+	here ./same mosix-run -q -n n2 ./same
+	here ./same sh -c 'yes ./same | head -n 3 | mosix-batch --nodes n2,n3'
+	here ./same sh -c 'echo "all: ; @./same" >Makefile; mosix-make --nodes n2'
+	here ./same mosix-run -q --nodes 3 sh -ec 'for n in $(uniq "$MOSIX_NODE_FILE"); do mosix-rsh "$n" ./same; done'
+	here mosix-run --spread --on n2 --send same python3 same ./same
+}
+try "a job that starts on another node has the clocks of its caller" starts
+
+# offsets: prints those of the shell's time namespace, in nanoseconds
+offsets='offsets() { while read -r _ sec nsec; do printf "%s " $((sec * 1000000000 + nsec)); done </proc/self/timens_offsets; echo; }'
+# behind MONOTONIC BOOTTIME [MONOTONIC BOOTTIME]: prints by how much the first offsets are lower than the second, or than
+# home's. All nodes of a lab have one kernel, so that is the time which a job has lost.
+behind() {
+	# shellcheck disable=SC2046
+	[ $# = 4 ] || set -- "$@" $(lab sh n1 sh -c "$offsets; offsets")
+	echo $(($3 - $1)) $(($4 - $2))
+}
+
 lost() {
 	job_goes_on clocks
 	job_goes_on clocks
-	lab sh n1 tail -n 1 "$job_base/work/clocks/out" | { read -r monotonic boottime && echo $((-monotonic)) $((-boottime)); }
+	# shellcheck disable=SC2046
+	behind $(lab sh n1 tail -n 1 "$job_base/work/clocks/out")
 }
 
+comes_home() {
+	job_dir clocks
+	lab push n1 "$test_dir/../payload/clocks.py" "$job_base/work/clocks/clocks.py"
+	job_start clocks -n n2 -- "python3 clocks.py"
+	job_goes_on clocks
+	job_move clocks n1
+	assert_eq "$(lost)" "0 0" "nanoseconds lost"
+	lab sh -u alice n1 touch work/clocks/stop
+	job_wait clocks 20
+}
+try "when it comes home, it has exactly home's clocks" comes_home
+
+# The parent's clocks stand still while it is saved. They run again while its child is still being restored.
+restored_family() {
+	local lost_ns stall_ns=1000000000
+	with_clocks
+	here tee family >/dev/null <<-SH
+		$offsets
+		./clocks.py >>child </dev/null &
+		until [ -e go ]; do sleep 0.05; done
+		python3 same ./same && python3 same mosix-run -n n2 ./same && offsets >parent && : >stop && wait \$!
+	SH
+	here chmod +x clocks.py
+	job=$(here mosix-run -d -o out --spread --on n2 --send clocks.py,same sh family)
+	wait_for 30 here test -s child
+	here mosixctl checkpoint "$job" saved
+	kill_job
+	test_number ckpt/received pause n2
+	here mosix-run -d --on n2 --overwrite --restore saved >"$test_tmp/job" &
+	wait_for 30 lab sh n2 test -e /run/mosix-fail/ckpt.received.reached
+	nap $((stall_ns / 1000000000))
+	lab sh n2 rm /run/mosix-fail/ckpt.received{,.reached}
+	wait $!
+	here touch go
+	here mosixctl wait "$(<"$test_tmp/job")" || here sh -c 'cat out; false'
+	# shellcheck disable=SC2046
+	for lost_ns in $(behind $(here tail -qn 1 child parent)); do
+		assert_between "$lost_ns" 0 $((stall_ns / 2)) "nanoseconds that the child is behind its parent"
+	done
+}
+try "the old and new children of a restored job have its clocks" restored_family
+
 standstill_passes() {
-	local n lost_ns stall_ns=1000000000
-	for n in 1 2 3; do test_number node/kernel $n n$n; done
+	local lost_ns stall_ns=1000000000
 	job_dir clocks
 	lab push n1 "$test_dir/../payload/clocks.py" "$job_base/work/clocks/clocks.py"
 	job_start clocks -n n1 -- "python3 clocks.py"

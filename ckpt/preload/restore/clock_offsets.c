@@ -1,37 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Preloaded into criu when it restores a job: replaces the offsets of the job's new time namespace
- * by those that the worker has chosen (ckpt/time/job_clocks.h). The kernel allows that until the
+ * Preloaded into criu when it restores a job: raises the offsets of the job's new time namespace
+ * to those that the worker has chosen (ckpt/time/job_clocks.h). The kernel allows that until the
  * first process enters the namespace. A changed image would not do: criu computes the offsets from
  * the time at which it happens to read the image.
  */
 #include "ckpt/preload/restore/clock_offsets.h"
 
-#include <fcntl.h>
+#include <errno.h>
 #include <sched.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "ckpt/preload/user_paths.h"
+#include "ckpt/time/time_namespace.h"
 
-/* Without the file, as after a checkpoint, criu's offsets stay. */
-static int replace_offsets(void)
+/* Without the file, criu's offsets stay. They let the clocks continue where they were saved. */
+static int raise_offsets(void)
 {
-	const int from = open(CLOCK_OFFSETS_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	char text[128];
-	ssize_t len;
-	int to;
+	struct clock_times chosen, saved;
+	int r = time_offsets_read(CLOCK_OFFSETS_FILE, &chosen);
 
-	if (from < 0)
-		return 0;
-	len = read(from, text, sizeof(text));
-	close(from);
-	to = len > 0 ? open("/proc/self/timens_offsets", O_WRONLY | O_CLOEXEC) : -1;
-	if (to < 0)
-		return -1;
-	len = write(to, text, (size_t)len);
-	close(to);
-	return len < 0 ? -1 : 0;
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	r = time_offsets_read(OWN_TIME_OFFSETS, &saved);
+	return r < 0 ? r : time_offsets_write(OWN_TIME_OFFSETS, 0, clock_times_max(chosen, saved));
 }
 
 int setns(int fd, int type)
@@ -40,7 +33,7 @@ int setns(int fd, int type)
 
 	user_paths_suspend(true);
 	if (type == CLONE_NEWTIME)
-		r = replace_offsets();
+		r = raise_offsets();
 	user_paths_suspend(false);
 	return r < 0 ? -1 : (int)syscall(SYS_setns, fd, type);
 }

@@ -16,6 +16,7 @@
 #include "daemon/cluster/link_room.h"
 #include "daemon/cluster/links.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/cluster/peer_clocks.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end.h"
@@ -225,10 +226,29 @@ void jobs_link_failed(struct node *n)
 	}
 }
 
+/*
+ * A job gets the clocks of its deputy, which differ from home's inside a restored job. One of the
+ * queue gets home's, like its parts. A saved job keeps its own, unless it belongs to a family. A
+ * split is at home in its parent job's namespace.
+ */
+static Mosix__StartClocks *describe_clocks(const struct job *j, struct start_clocks *c)
+{
+	const Mosix__JobSpec *s = j->spec;
+	const bool is_saved = s->restore_file || job_is_under_way(j) || job_is_parked(j);
+	bool differ;
+
+	if (is_saved ? !s->parent || !j->deputy.pid : s->split != NULL)
+		return NULL;
+	differ = start_clocks_describe(c, s->queue && !s->parent ? 0 : j->deputy.pid);
+	c->m.home_boot_id = j->d->own_info->boot_id;
+	return differ || is_saved || j->copy.node != j->d->config.self ? &c->m : NULL;
+}
+
 static int send_start(struct job *j)
 {
 	Mosix__GuestStart m = MOSIX__GUEST_START__INIT;
 	const struct node *n = nodes_find(j->d, j->copy.node);
+	struct start_clocks clocks;
 	int r;
 
 	/* The link may have changed while the start waited, and its list would lack the copy. */
@@ -252,6 +272,7 @@ static int send_start(struct job *j)
 	r = job_note_start(j);
 	if (r < 0)
 		return r;
+	m.clocks = describe_clocks(j, &clocks);
 	return job_is_parked(j) ? parking_send_start(j, m) : checkpoint_send_start(j, &m);
 }
 
