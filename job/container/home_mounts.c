@@ -49,20 +49,20 @@ static int select_mounts(struct mounts *ret, struct mounts *ret_mfs,
 			 const struct mount_table *table, mounts_visible_fn *visible)
 {
 	struct mounts m = {0}, mfs = {0};
-	const char *automounter = NULL;
+	const char *left_out = NULL;
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < table->count; i++) {
 		const struct mountinfo *line = &table->lines[i];
 
-		/* Such a mount point exists only in the automounter's file system. */
-		if (automounter && path_is_within(line->point, automounter) &&
-		    strcmp(line->point, automounter) != 0)
+		/* Such a mount point exists only in a file system that the job's tree lacks. */
+		if (left_out && path_is_within(line->point, left_out) &&
+		    strcmp(line->point, left_out) != 0)
 			continue;
-		if (strcmp(line->type, MOUNT_TYPE_AUTOFS) == 0)
-			automounter = line->point;
-		else if (mount_type_has_user_files(line->type) &&
-			 mount_point_is_valid(line->point) && (!visible || visible(table, line)))
+		if (strcmp(line->type, MOUNT_TYPE_AUTOFS) == 0 ||
+		    !mount_type_has_user_files(line->type))
+			left_out = line->point;
+		else if (mount_point_is_valid(line->point) && (!visible || visible(table, line)))
 			r = mounts_add(strcmp(line->type, MOUNT_TYPE_MFS) != 0 ? &m : &mfs,
 				       line->point);
 	}
