@@ -122,14 +122,15 @@ static void gate_handle_event(struct gate *gate, const struct fanotify_event_met
 		gate_answer(&event, !gate->error);
 }
 
-static void gate_unshare_descriptors(const struct gate *gate)
+void thread_keep_descriptors(int one, int other)
 {
-	const int last = MAX(gate->fan, server.proc);
+	const int last = MAX(one, other);
 
-	if (close_range((unsigned int)last + 1, ~0u, CLOSE_RANGE_UNSHARE) < 0)
+	if (!HAS_OWN_DESCRIPTORS ||
+	    close_range((unsigned int)last + 1, ~0u, CLOSE_RANGE_UNSHARE) < 0)
 		return;
 	for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
-		if (fd != gate->fan && fd != server.proc)
+		if (fd != one && fd != other)
 			close(fd);
 	}
 }
@@ -139,8 +140,7 @@ static void *gate_thread(void *arg)
 	struct fanotify_event_metadata events[EVENTS_AT_ONCE];
 	struct gate *gate = arg;
 
-	if (HAS_OWN_DESCRIPTORS)
-		gate_unshare_descriptors(gate);
+	thread_keep_descriptors(gate->fan, server.proc);
 	for (;;) {
 		ssize_t left = read(gate->fan, events, sizeof(events));
 

@@ -48,6 +48,9 @@ struct gate {
 	struct user_count *users; /* of the deciding threads; gate.c has its lock */
 };
 
+/* Gives the calling thread a table of its own, with descriptors 0 to 2 and these. */
+void thread_keep_descriptors(int one, int other);
+
 void gate_start(struct gate *gate);
 
 /* Starts a gate that decides nothing: it blocks even our own threads, until gate->fan is closed. */

@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Runs mosix-closer; see group_closer.h. Each message names a group. The process keeps the
- * descriptor that comes with it, and closes any that it had under that name.
- */
+/* Runs mosix-closer; see group_closer.h. Each message makes it close the previous one's holder. */
 #include "mfsfuse/server/changes/group_closer.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
-#include <stdatomic.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -18,96 +15,110 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/rights/confine.h"
+#include "common/scope_lock.h"
 #include "common/system/child.h"
+#include "mfsfuse/server/changes/gate.h"
+#include "mfsfuse/wire/start_thread.h"
 
 #define NAME "mosix-closer"
-#define GROUPS_MAX 4096
 #define BACKLOG_BYTES (32 << 20) /* about 80,000 messages */
+#define RESTART_USEC 200000
 
-static int closer = -1;
+static int ends[2] = {-1, -1}; /* ours, and that of mosix-closer */
+static int first_life = -1;
+static pthread_mutex_t send_lock = PTHREAD_MUTEX_INITIALIZER; /* no other is taken under it */
 
-static _Noreturn void keep_groups(int sk)
+static _Noreturn void close_holders(void)
 {
-	static struct {
-		uintptr_t name;
-		int fan;
-	} groups[GROUPS_MAX];
 	const size_t title_size = strlen(program_invocation_name) + 1;
-	size_t count = 0, i;
-	uintptr_t name;
-	int fan;
+	int held = -1, next;
+	char byte;
 
 	/* "kill -KILL $(pidof mosix-mfsd)" must spare us. */
 	snprintf(program_invocation_name, title_size, "%-*s", (int)title_size, NAME);
 	(void)confine_as_helper(0, CALLS_OF_HELPER);
-	while (unix_receive_fd(sk, &name, sizeof(name), &fan, 0) == sizeof(name)) {
-		for (i = 0; i < count && groups[i].name != name;)
-			i++;
-		if (i < count) {
-			fd_close(groups[i].fan);
-			groups[i] = groups[--count];
-		}
-		if (fan >= 0 && count < GROUPS_MAX) {
-			groups[count].name = name;
-			groups[count++].fan = fan;
-		} else {
-			fd_close(fan);
-		}
+	while (unix_receive_fd(ends[1], &byte, 1, &next, 0) == 1) {
+		fd_close(held);
+		held = next;
 	}
 	_exit(0);
 }
 
-/* The process is no child of ours, because our successor would not know that it must reap one. */
-int group_closer_start(void)
+/*
+ * Returns a pipe that ends with the process, or a negative errno. The process is no child of ours,
+ * because our successor would not know that it must reap one.
+ */
+static int start_process(void)
 {
-	struct child_setup setup = {.name = NAME, .close_fds = true};
+	struct child_setup setup = {.name = NAME, .close_fds = true, .keep = {ends[1]}};
 	_cleanup_fd_ int ours = -1, theirs = -1;
-	int ends[2];
+	int life[2];
 	pid_t pid;
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+	if (pipe2(life, O_CLOEXEC) < 0)
 		return -errno;
-	ours = ends[0];
-	theirs = setup.keep[0] = ends[1];
-	/* Messages pile up while a close waits, and their sender may hold a lock of the gate. */
-	(void)setsockopt(ours, SOL_SOCKET, SO_SNDBUFFORCE, &(int){BACKLOG_BYTES}, sizeof(int));
+	ours = life[0];
+	theirs = setup.keep[1] = life[1];
 	pid = child_fork(&setup, NULL);
 	if (pid == 0) {
 		signal(SIGTERM, SIG_IGN); /* a shutdown sends it to both processes */
 		pid = fork();
 		if (pid == 0)
-			keep_groups(theirs);
+			close_holders();
 		_exit(pid < 0);
 	}
 	if (pid < 0)
 		return pid;
-	if (child_wait(pid) != 0)
-		return -EAGAIN;
-	closer = steal_fd(&ours);
-	return 0;
+	return child_wait(pid) == 0 ? steal_fd(&ours) : -EAGAIN;
 }
 
-static void report_loss(void)
+/* With a table of its own, this thread passes neither gates nor users' files on to a fork. */
+static void *replace_process(void *unused)
 {
-	static atomic_flag is_reported = ATOMIC_FLAG_INIT;
-
-	if (closer >= 0 && !atomic_flag_test_and_set(&is_reported))
-		log_err(NAME " has ended, so mosix-mfsd may hang when it is killed or upgraded");
+	thread_keep_descriptors(ends[1], first_life);
+	for (int life = first_life;; life = start_process()) {
+		if (life >= 0) {
+			(void)fd_wait(life, POLLIN, -1);
+			fd_close(life);
+			log_warn(NAME " has ended; starting it again");
+		}
+		usleep(RESTART_USEC);
+	}
+	return NULL;
 }
 
-void group_closer_add(const int *fan)
+int group_closer_start(void)
 {
-	const uintptr_t name = (uintptr_t)fan;
-
-	if (unix_send_fd(closer, &name, sizeof(name), *fan, 0) == -EPIPE)
-		report_loss();
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+		return -errno;
+	/* Messages pile up while a close waits, and their sender may hold a lock of the gate. */
+	(void)socket_set_int(ends[0], SOL_SOCKET, SO_SNDBUFFORCE, BACKLOG_BYTES);
+	first_life = start_process();
+	return first_life < 0 ? first_life : thread_start(replace_process, NULL, 0);
 }
 
-void group_closer_close(int *fan)
+int group_closer_hold(int fan)
 {
-	const uintptr_t name = (uintptr_t)fan;
+	int pair[2];
+	ssize_t sent;
 
-	*fan = fd_close(*fan);
-	if (TEMP_FAILURE_RETRY(send(closer, &name, sizeof(name), MSG_NOSIGNAL)) < 0)
-		report_loss();
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
+		return -1;
+	sent = unix_send_fd(pair[0], "", 1, fan, 0);
+	fd_close(pair[0]);
+	if (sent == 1)
+		return pair[1];
+	errno = (int)-sent;
+	return fd_close(pair[1]);
+}
+
+void group_closer_close(int fan, int holder)
+{
+	fd_close(fan);
+	if (holder < 0)
+		return;
+	LOCK_SCOPE(&send_lock);
+	(void)unix_send_fd(ends[0], "", 1, holder, 0);
+	fd_close(holder);
+	(void)TEMP_FAILURE_RETRY(send(ends[0], "", 1, MSG_NOSIGNAL));
 }

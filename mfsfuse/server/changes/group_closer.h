@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A process of its own, mosix-closer, makes the last close of each fanotify group that reports
- * changes. Such a close waits, beyond the reach of SIGKILL, for the calls that a gate (gate.h)
- * holds on the group's file systems. If mosix-mfsd waited there during its exit or exec, nobody
- * would answer those calls, and the gate would never be closed.
+ * The last close of a fanotify group that reports changes waits, beyond the reach of SIGKILL, for
+ * the calls that a gate (gate.h) holds on the group's file systems. If mosix-mfsd waited there with
+ * a gate still open, nobody might ever answer those calls.
  *
- * The process ends when mosix-mfsd exits or executes its successor. If it is killed, mosix-mfsd
- * closes the groups itself.
+ * So each group has a holder: a socket in which a copy of the group waits unread. At an exit or
+ * exec, Linux releases that copy only after all of the process's own descriptors, gates included.
+ *
+ * While mosix-mfsd runs, it has mosix-closer close the holders. That is a process, because an exec
+ * would wait for a thread. It has no state, is replaced if it dies, and ends with mosix-mfsd.
  */
 #ifndef MOSIX_MFSFUSE_SERVER_CHANGES_GROUP_CLOSER_H
 #define MOSIX_MFSFUSE_SERVER_CHANGES_GROUP_CLOSER_H
 
 /* Call this once, before the first gate and group. Returns 0 or a negative errno. */
 int group_closer_start(void);
-/* Gives mosix-closer a copy of *@fan. The pointer identifies that copy, so it must not change. */
-void group_closer_add(const int *fan);
-/* Closes *@fan, which may be -1, and tells mosix-closer to close its copy. */
-void group_closer_close(int *fan);
+/* Returns a holder for the new group @fan, or -1 with errno set. */
+int group_closer_hold(int fan);
+/* Closes both descriptors, which may be -1, without waiting. */
+void group_closer_close(int fan, int holder);
 
 #endif

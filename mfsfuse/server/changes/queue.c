@@ -21,7 +21,7 @@
 enum group_kind { GROUP_MAIN, GROUP_SUBVOLUME, GROUP_DEVICE, GROUP_KINDS };
 
 struct change_group {
-	int fan;
+	int fan, holder; /* see group_closer.h */
 	enum group_kind kind;
 	uint64_t id; /* the fsid of a subvolume, or the device */
 	struct change_group *next;
@@ -61,9 +61,9 @@ static bool open_group(const struct change_queue *q, struct change_group *g)
 	if (!(q->flags & CHANGES_BY_PROCESS))
 		flags |= FAN_REPORT_TID;
 	g->fan = fanotify_init(flags, O_RDONLY | O_CLOEXEC);
-	if (g->fan < 0)
+	g->holder = g->fan < 0 ? -1 : group_closer_hold(g->fan);
+	if (g->holder < 0)
 		return false;
-	group_closer_add(&g->fan);
 	return q->epoll < 0 || epoll_ctl(q->epoll, EPOLL_CTL_ADD, g->fan, &event) == 0;
 }
 
@@ -75,7 +75,7 @@ static struct change_group *add_group(struct change_queue *q, enum group_kind ki
 		return NULL;
 	*g = (struct change_group){.kind = kind, .id = id};
 	if (!open_group(q, g)) {
-		group_closer_close(&g->fan);
+		group_closer_close(g->fan, g->holder);
 		free(g);
 		return NULL;
 	}
@@ -87,7 +87,7 @@ static struct change_group *add_group(struct change_queue *q, enum group_kind ki
 void change_queue_remove_group(struct change_queue *q, struct change_group *g)
 {
 	(void)epoll_ctl(q->epoll, EPOLL_CTL_DEL, g->fan, NULL);
-	group_closer_close(&g->fan);
+	group_closer_close(g->fan, g->holder);
 	LL_DELETE(q->further, g);
 	q->counts[g->kind]--;
 	free(g);
@@ -107,7 +107,7 @@ struct change_queue *change_queue_new(unsigned int flags)
 	if (!q)
 		return NULL;
 	q->flags = flags;
-	q->main.fan = -1;
+	q->main.fan = q->main.holder = -1;
 	q->epoll = has_groups ? epoll_create1(EPOLL_CLOEXEC) : -1;
 	if ((!has_groups || q->epoll >= 0) && open_group(q, &q->main))
 		return q;
@@ -124,7 +124,7 @@ void change_queue_free(struct change_queue *q)
 	while (q->further)
 		change_queue_remove_group(q, q->further);
 	fd_close(q->epoll);
-	group_closer_close(&q->main.fan);
+	group_closer_close(q->main.fan, q->main.holder);
 	free(q);
 }
 

@@ -16,7 +16,7 @@
 #define PATIENCE_MS 30000
 #define UNSUPPORTED 77
 
-enum way { GATE_FIRST, GATE_LAST, QUEUE_FREED, SHUTDOWN };
+enum way { GATE_FIRST, GATE_LAST, QUEUE_FREED, SHUTDOWN, CLOSER_DEAD_FIRST, CLOSER_DEAD_LAST };
 
 /* Exits while the gate holds an open, which begins when @go is closed. */
 static _Noreturn void serve(const char *path, enum way way, int go)
@@ -24,17 +24,19 @@ static _Noreturn void serve(const char *path, enum way way, int go)
 	const int file = open(path, O_RDONLY | O_CLOEXEC);
 	struct change_queue *queue;
 	struct gate gate = {0};
+	const bool is_gate_last = way == GATE_LAST || way == CLOSER_DEAD_LAST;
 
-	if (setpgid(0, 0) < 0 || group_closer_start() < 0)
+	/* To the server, a closer that has never run is like one that has just been killed. */
+	if (setpgid(0, 0) < 0 || (way < CLOSER_DEAD_FIRST && group_closer_start() < 0))
 		_exit(1);
 	if (way == SHUTDOWN) {
 		signal(SIGTERM, SIG_IGN);
 		kill(0, SIGTERM);
 	}
-	if (way != GATE_LAST)
+	if (!is_gate_last)
 		gate_start_closed(&gate);
 	queue = change_queue_new(0);
-	if (way == GATE_LAST)
+	if (is_gate_last)
 		gate_start_closed(&gate);
 	if (gate.fan < 0 || chdir("/proc/self/fd") < 0)
 		_exit(UNSUPPORTED);
@@ -105,6 +107,12 @@ static void test_shutdown_spares_the_closer(void **state)
 	check_exit(SHUTDOWN);
 }
 
+static void test_closer_is_dead(void **state)
+{
+	check_exit(CLOSER_DEAD_FIRST);
+	check_exit(CLOSER_DEAD_LAST);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -112,6 +120,7 @@ int main(void)
 		cmocka_unit_test(test_gate_has_the_higher_descriptor),
 		cmocka_unit_test(test_queue_is_freed_first),
 		cmocka_unit_test(test_shutdown_spares_the_closer),
+		cmocka_unit_test(test_closer_is_dead),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
