@@ -2,14 +2,19 @@
 /* Starts and joins the thread of a task; see disk_task.h. */
 #include "daemon/base/storage/disk_task.h"
 
+#include <errno.h>
 #include <signal.h>
+#include <time.h>
+
+#define PATIENCE_SECONDS 3
 
 static void *run_thread(void *arg)
 {
 	struct disk_task *t = arg;
 
 	t->result = t->work(t->arg);
-	ev_async_send(t->loop, &t->ended);
+	if (t->loop)
+		ev_async_send(t->loop, &t->ended);
 	return NULL;
 }
 
@@ -27,17 +32,20 @@ void disk_task_start(struct disk_task *t)
 
 	ev_async_init(&t->ended, on_ended);
 	t->ended.data = t;
-	ev_async_start(t->loop, &t->ended);
+	if (t->loop)
+		ev_async_start(t->loop, &t->ended);
+	clock_gettime(CLOCK_MONOTONIC, &t->deadline);
+	t->deadline.tv_sec += PATIENCE_SECONDS;
 	/* The thread blocks all signals, because the loop handles them. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	r = -pthread_create(&t->thread, NULL, run_thread, t);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	t->state = r < 0 ? DISK_TASK_FAILED : DISK_TASK_WORKING;
-	if (r < 0) {
+	if (r < 0)
 		t->result = r;
+	if (r < 0 && t->loop)
 		ev_async_send(t->loop, &t->ended);
-	}
 }
 
 int disk_task_wait(struct disk_task *t)
@@ -45,6 +53,32 @@ int disk_task_wait(struct disk_task *t)
 	if (t->state == DISK_TASK_WORKING)
 		pthread_join(t->thread, NULL);
 	t->state = DISK_TASK_IDLE;
-	ev_async_stop(t->loop, &t->ended);
+	if (t->loop)
+		ev_async_stop(t->loop, &t->ended);
 	return t->result;
+}
+
+int disk_task_await(struct disk_task *t)
+{
+	if (t->state == DISK_TASK_WORKING &&
+	    pthread_clockjoin_np(t->thread, NULL, CLOCK_MONOTONIC, &t->deadline) != 0)
+		return -ETIMEDOUT;
+	t->state = DISK_TASK_IDLE;
+	return disk_task_wait(t);
+}
+
+bool disk_task_is_idle(struct disk_task *t)
+{
+	if (t->state == DISK_TASK_WORKING && pthread_tryjoin_np(t->thread, NULL) != 0)
+		return false;
+	t->state = DISK_TASK_IDLE;
+	return true;
+}
+
+int disk_task_call(struct disk_task *t)
+{
+	if (!disk_task_is_idle(t))
+		return -ETIMEDOUT;
+	disk_task_start(t);
+	return disk_task_await(t);
 }

@@ -8,9 +8,10 @@
 
 #include <ev.h>
 #include <pthread.h>
+#include <stdbool.h>
 
 struct disk_task {
-	struct ev_loop *loop;
+	struct ev_loop *loop;           /* NULL: there is no done(); see disk_task_await() */
 	int (*work)(void *arg);         /* runs in the thread; returns 0 or a negative errno */
 	void (*done)(void *arg, int r); /* follows in the loop, also if no thread could start */
 	void *arg;
@@ -19,6 +20,7 @@ struct disk_task {
 	enum { DISK_TASK_IDLE, DISK_TASK_WORKING, DISK_TASK_FAILED } state;
 	int result;
 	pthread_t thread;
+	struct timespec deadline;
 	struct ev_async ended;
 };
 
@@ -26,5 +28,16 @@ struct disk_task {
 void disk_task_start(struct disk_task *t);
 /* Blocks until the task is idle, and returns its last result instead of calling done(). */
 int disk_task_wait(struct disk_task *t);
+
+/*
+ * The last resort of a caller in the loop that cannot go on without the result of a short task.
+ * Like disk_task_wait(), but returns -ETIMEDOUT once the task has worked for three seconds. So a
+ * hung disk delays the loop once, for less time than any peer minds.
+ */
+int disk_task_await(struct disk_task *t);
+/* For a task without a loop. Returns false while it works. Keeps its result for await. */
+bool disk_task_is_idle(struct disk_task *t);
+/* Starts such a task and awaits it. Returns -ETIMEDOUT at once if its last run still hangs. */
+int disk_task_call(struct disk_task *t);
 
 #endif
