@@ -29,6 +29,7 @@
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/copy_state.h"
 #include "daemon/copies/need.h"
+#include "daemon/copies/thaw.h"
 #include "daemon/journal.pb-c.h"
 
 #define REPAIR_MS 5000

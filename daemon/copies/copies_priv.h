@@ -55,8 +55,6 @@ bool copy_is_live_and_foreign(const struct copy *c);
 /* Returns "HOME.SEQ.GEN", such as "1.17.2", in a static buffer. */
 const char *copy_title(const struct copy *c);
 bool copy_parse_title(const char *text, uint64_t *ret_job, uint32_t *ret_gen);
-/* Thaws the copy, whose interrupted system calls then continue. Returns 0 or a negative errno. */
-int copy_thaw(const struct copy *c);
 /* Hands an accepted image connection to the guest that waits for @token. Takes @fd. */
 void copies_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int fd);
 /* Sends the guest a message whose body only names its copy (GuestRef). */

@@ -13,6 +13,7 @@
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/thaw.h"
 
 static void freeze_copy(struct copy *c)
 {

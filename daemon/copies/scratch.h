@@ -7,12 +7,16 @@
 #define MOSIX_DAEMON_COPIES_SCRATCH_H
 
 #include "common/err.h"
-#include "daemon/copies/copies.h"
 
+struct copy;
+struct mosixd;
+struct Mosix__JobSpec;
+
+#define SCRATCH_MARKS CONF_RUN "/scratch-marks"
 #define SCRATCH_PATH_MAX 128
 
 /* Creates an empty folder for @c, and writes its path to @ret. */
-int scratch_create(struct copy *c, const Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
+int scratch_create(struct copy *c, const struct Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
 		   struct err *e);
 /* Has the folder of @c deleted in the background, if it has one. */
 void scratch_discard(struct copy *c);

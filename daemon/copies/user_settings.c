@@ -16,6 +16,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/need.h"
+#include "daemon/copies/thaw.h"
 #include "daemon/sample/sample.h"
 
 /* During a move or checkpoint the guest process owns the freezer. Home repeats its order after a
