@@ -140,8 +140,13 @@ also to the log.
 :  It expires late. The move warns of the limit.
 |  Uses timers or monotonic clocks
 :  A timer that expires during a move signals afterwards. If several timers of a process share a
-   signal, their signals may merge into one, or the move may fail. CLOCK_MONOTONIC and
-   CLOCK_BOOTTIME keep running during a move. After a restore, they continue where they were saved.
+   signal, their signals may merge into one, or the move may fail. On every node,
+   CLOCK_MONOTONIC, CLOCK_BOOTTIME and _/proc/uptime_ are those of the home. Away they lag by the
+   time that a message takes, and run at their node's rate, so run NTP on all nodes. They keep
+   running during a move, and never go backwards. After a restore, they continue where they were
+   saved, and the job's children get the same.
+|  Reads the boot ID, or the start time of a process
+:  The boot ID is that of its node. After a move or restore, _/proc_ shows that moment as the start.
 |  Holds a deleted file
 :  It moves as a copy, with another inode number and the job's user as owner. If that user cannot
    create files in its directory, as with a library that an upgrade has replaced, _/proc_ shows the
