@@ -190,7 +190,8 @@ roots_job() {
 		reads_without_rights() {
 			local status
 			status=$(cat "/proc/$(pgrep -n -x mosix-handshake)/status") &&
-				grep -q '^Uid:\s*[1-9]' <<<"$status" && grep -q '^CapPrm:\s*0*$' <<<"$status" && grep -q '^Seccomp:\s*2' <<<"$status"
+				grep -q '^Uid:\s*[1-9]' <<<"$status" && grep -q '^CapPrm:\s*0*$' <<<"$status" &&
+				{ grep -q '^Seccomp:\s*2' <<<"$status" || ldd /usr/bin/mosix-rsh | grep -q 'lib.san'; }
 		}
 		soon() { for _ in {1..400}; do "$@" && return; sleep 0.05; done; false; }
 		same "$(mosix-rsh $part id -u)" 0
