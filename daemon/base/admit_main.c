@@ -9,7 +9,6 @@
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
-#include <security/pam_appl.h>
 #include <shadow.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +24,7 @@
 #include "common/number.h"
 #include "common/rights/reserved_ids.h"
 #include "common/version.h"
+#include "daemon/base/pam_rules.h"
 #include "proto/mosix.pb-c.h"
 
 #define DAEMON_FD 3
@@ -38,36 +38,7 @@ static bool has_expired(const char *name)
 	/* cppcheck-suppress getspnamCalled ; the program has one thread */
 	const struct spwd *s = getspnam(name);
 
-	return s && s->sp_expire > 0 && time(NULL) / DAY_SECONDS >= s->sp_expire;
-}
-
-/* Nobody could answer a question, and the modules log their messages too. */
-static int ignore_messages(int count, const struct pam_message **messages,
-			   struct pam_response **ret, void *data)
-{
-	for (int i = 0; i < count; i++)
-		if (messages[i]->msg_style != PAM_ERROR_MSG &&
-		    messages[i]->msg_style != PAM_TEXT_INFO)
-			return PAM_CONV_ERR;
-	*ret = calloc((size_t)count, sizeof(**ret));
-	return *ret ? PAM_SUCCESS : PAM_BUF_ERR;
-}
-
-/* Returns PAM_SUCCESS or another code of PAM. */
-static int ask_pam(const char *name)
-{
-	static const struct pam_conv conversation = {.conv = ignore_messages};
-	pam_handle_t *pam;
-	int r = pam_start("mosix", name, &conversation, &pam);
-
-	if (r != PAM_SUCCESS)
-		return r;
-	r = pam_set_item(pam, PAM_TTY, "mosix"); /* the origin for pam_access */
-	if (r == PAM_SUCCESS)
-		r = pam_acct_mgmt(pam, PAM_SILENT);
-	pam_end(pam, r);
-	/* A job that has waited for a week shall not fail because a password is due. */
-	return r == PAM_NEW_AUTHTOK_REQD ? PAM_SUCCESS : r;
+	return s && s->sp_expire >= 0 && time(NULL) / DAY_SECONDS >= s->sp_expire;
 }
 
 static bool has_group(const Mosix__Admission *a, int64_t gid)
@@ -190,8 +161,8 @@ static bool is_owner_taken(uid_t uid)
 
 static bool judge(uint32_t uid, bool is_strict, char *list, Mosix__Admission *a)
 {
+	enum pam_verdict verdict;
 	char *name = NULL;
-	int r;
 
 	if (!find_account(uid, a, &name))
 		return false;
@@ -208,10 +179,14 @@ static bool judge(uint32_t uid, bool is_strict, char *list, Mosix__Admission *a)
 		a->refusal = (char *)"the account has expired there";
 		return true;
 	}
-	r = name && is_strict ? ask_pam(name) : PAM_SUCCESS;
-	if (r != PAM_SUCCESS)
+	verdict = name && is_strict ? pam_rules_ask(name) : VERDICT_ADMITTED;
+	if (verdict == VERDICT_REFUSED)
 		a->refusal = (char *)"PAM refuses the account there (see /etc/pam.d/mosix)";
-	return r != PAM_AUTHINFO_UNAVAIL;
+	if (verdict == VERDICT_REFUSED_BY_SSSD)
+		a->refusal = (char *)"PAM refuses the account there, and so does SSSD; for Active "
+				     "Directory, root can set \"ad_gpo_map_batch = +mosix\" in "
+				     "sssd.conf; for FreeIPA, allow the HBAC service \"mosix\"";
+	return verdict != VERDICT_UNKNOWN;
 }
 
 static bool send_answer(const Mosix__Admission *a)

@@ -23,7 +23,8 @@ reset() {
 	lab sh n1 mosixctl end-user 5004
 	for n in n1 n2; do
 		lab sh $n sh -c "$forget_settings"'
-			sed -i "/# test$/d" /etc/pam.d/mosix; userdel -fr dora; groupdel dora; groupdel project' \
+			sed -i "/# test$/d" /etc/pam.d/mosix /etc/pam.d/common-account
+			rm -rf /etc/sssd /etc/pam.d/mosix-test /run/faillock/dora; userdel -fr dora; groupdel dora; groupdel project' \
 			"$(<"$test_dir/../../conf/mosixd.conf")" || true
 	done
 }
@@ -44,6 +45,8 @@ closed_account() {
 	refused "n2 takes no jobs of user 5004: the account has expired" dora 'mosix-run -n n2 true'
 	refused "the account has expired" root "mosixctl migrate $job n2"
 	assert_eq "$(dora 'mosix-run --on n1,n2 echo started')" started
+	lab sh n2 chage -E 0 dora
+	refused "the account has expired" dora 'mosix-run -n n2 true'
 	open_account n2
 	root "mosixctl migrate $job n2"
 	close_account n1
@@ -67,6 +70,58 @@ pam_rule() {
 	lab sh -u alice n1 mosix-run -n n2 true
 }
 step "PAM decides" pam_rule
+
+# rule FILE LINE: appends an account rule to that file of n2's /etc/pam.d
+rule() { lab sh n2 sh -c 'echo "account $1 # test" >>"/etc/pam.d/$0"; systemctl reload mosixd' "$@"; }
+forget_rules() { lab sh n2 sh -c 'sed -i "/# test$/d" /etc/pam.d/mosix /etc/pam.d/common-account; systemctl reload mosixd'; }
+
+due_password() {
+	lab sh n2 chage -d 0 dora
+	dora 'mosix-run -n n2 true'
+	for file in mosix common-account; do
+		rule $file 'required pam_succeed_if.so quiet user != dora'
+		refused "PAM refuses the account" dora 'mosix-run -n n2 true'
+		forget_rules
+	done
+	# As for pam_sss, the first failure would name the result.
+	rule mosix '[default=bad success=ok] pam_debug.so acct=new_authtok_reqd'
+	lab sh n2 chage -d -1 dora
+	dora 'mosix-run -n n2 true'
+	rule mosix 'required pam_deny.so'
+	refused "PAM refuses the account" dora 'mosix-run -n n2 true'
+}
+step "a password that is due neither refuses its user nor skips later rules" due_password
+
+failed_logins() {
+	lab sh n2 sh -ec 'echo "auth required pam_faillock.so authfail" >/etc/pam.d/mosix-test; python3 -c "$0"' '
+import ctypes as c
+pam, handle = c.CDLL("libpam.so.0"), c.c_void_p()
+pam.pam_start(b"mosix-test", b"dora", (c.c_void_p * 2)(), c.byref(handle))
+pam.pam_authenticate(handle, 0x8000)'
+	rule common-account 'required pam_faillock.so'
+	dora 'mosix-run -n n2 true'
+	assert_match "$(lab sh n2 faillock --user dora)" 'mosix-test +V'
+}
+step "a job does not clear its user's failed logins" failed_logins
+
+# The stand-in for pam_sss knows only the service sshd, and lets only dora use it.
+active_directory() {
+	local domain='[domain/example.org]\naccess_provider = ad\n'
+	sssd() { lab sh n2 sh -c 'printf "$1" >"/etc/sssd/$0"; systemctl reload mosixd' "$@"; }
+	lab sh n2 sh -ec 'mkdir -p /etc/sssd/conf.d; ln -s /usr/lib/*/security/pam_succeed_if.so /etc/sssd/pam_sss.so'
+	rule common-account '[default=bad success=ok user_unknown=ignore] /etc/sssd/pam_sss.so service = sshd user = dora'
+	sssd sssd.conf "$domain# ad_gpo_map_batch = +mosix\n"
+	dora 'mosix-run -n n2 true'
+	refused "ad_gpo_map_batch = \+mosix" lab sh -u alice n1 mosix-run -n n2 true
+	for setting in 'ad_gpo_map_deny = +mosix' 'ad_gpo_default_right = deny' '[domain/other]\naccess_provider = ipa'; do
+		sssd conf.d/site.conf "$setting"
+		refused "so does SSSD.*HBAC service" dora 'mosix-run -n n2 true'
+	done
+	sssd conf.d/site.conf ''
+	rule mosix 'required pam_succeed_if.so quiet service != mosix'
+	refused "PAM refuses the account there \(see" dora 'mosix-run -n n2 true'
+}
+step "SSSD admits the users of ssh from Active Directory, unless the site has a rule for MOSIX" active_directory
 
 # LeakSanitizer spins for ever under a system call filter.
 service() { # PROPERTY COMMAND
