@@ -340,16 +340,16 @@ static void relay_unreachable_files(struct mosixd *d, Mosix__JobSpec *s)
 	}
 }
 
-/* Returns the whole lines in the first HOME_HOSTS_MAX bytes of @path, or NULL. */
-static char *read_hosts(const char *path)
+/* Returns the whole lines in the first HOME_HOSTS_MAX bytes, or NULL if the user gets none. */
+static char *read_hosts(const Mosix__JobSpec *s)
 {
-	_cleanup_fd_ int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	const struct file_user user = job_spec_user(s);
+	_cleanup_fd_ int fd = file_user_open(&user, HOSTS_FILE);
 	_cleanup_free_ char *text = calloc(1, HOME_HOSTS_MAX + 1);
 	struct stat st;
 
-	/* The copy is for the job's user to read. */
 	if (fd < 0 || !text || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) ||
-	    !(st.st_mode & S_IROTH) || fd_read_up_to(fd, text, HOME_HOSTS_MAX) < 0)
+	    fd_read_up_to(fd, text, HOME_HOSTS_MAX) < 0)
 		return NULL;
 	if (st.st_size > HOME_HOSTS_MAX && strrchr(text, '\n'))
 		strrchr(text, '\n')[1] = '\0';
@@ -392,7 +392,7 @@ static size_t list_node_names(struct mosixd *d, struct home_host *ret)
 static int set_hosts(struct mosixd *d, Mosix__JobSpec *s)
 {
 	_cleanup_free_ char *path = s->resident ? realpath(HOSTS_FILE, NULL) : NULL;
-	_cleanup_free_ char *text = path ? read_hosts(path) : NULL;
+	_cleanup_free_ char *text = path ? read_hosts(s) : NULL;
 	_cleanup_free_ struct home_host *names = NULL;
 	const struct in_addr address = d->config.own_node.addr;
 	struct stat st;
