@@ -109,6 +109,14 @@ logs() {
 	assert_match "$(fails here mosixctl logs "$job" 2>&1)" "no regular file"
 	here ln -sf /etc/shadow "mosix-$job.out"
 	assert_match "$(fails lab sh n1 mosixctl logs "$job" 2>&1)" "Permission denied"
+	# Root's mosixctl has a file open that alice cannot reach.
+	lab sh n1 sh -c 'echo marker >/root/marker; chmod 644 /root/marker'
+	for target in /dev/stdin /proc/self/environ /proc/self/cmdline /proc/self/cwd/marker; do
+		here ln -sf $target "mosix-$job.out"
+		assert_match "$(fails lab sh n1 sh -c "cd /root; mosixctl logs $job <marker" 2>&1)" "leads into /proc"
+		assert_match "$(fails lab sh n1 sh -c "cd /root; mosixctl logs --json $job <marker" 2>&1)" "leads into /proc"
+	done
+	lab sh n1 rm /root/marker
 }
 step "logs follows a job from the queue to its end, and reads with its user's rights" logs
 
