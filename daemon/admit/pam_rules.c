@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Copies PAM's account rules into a tmpfs that is attached nowhere; see pam_rules.h. */
-#include "daemon/base/pam_rules.h"
+#include "daemon/admit/pam_rules.h"
 
 #include <errno.h>
 #include <fcntl.h>

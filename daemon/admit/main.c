@@ -24,7 +24,7 @@
 #include "common/number.h"
 #include "common/rights/reserved_ids.h"
 #include "common/version.h"
-#include "daemon/base/pam_rules.h"
+#include "daemon/admit/pam_rules.h"
 #include "proto/mosix.pb-c.h"
 
 #define DAEMON_FD 3
