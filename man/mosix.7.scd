@@ -331,12 +331,8 @@ WHAT A JOB SEES lists further calls that fail.
    background they can take input. *mosix-run* warns of that when the job moves or is saved. If such
    a session has several process groups, the job moves only on request or when it must. The job's
    own terminal is not affected.
-|  Is saved while a signal has stopped it
-:  *poll*(2) or *nanosleep*(2) may fail with EINTR when it continues. If it has a caught signal
-   pending, the checkpoint can fail and lose that signal.
-|  Gets SIGTRAP from outside during a move or checkpoint
-:  criu needs that signal itself. The move or checkpoint can then fail, and in rare cases the
-   process dies, even if it ignores or catches the signal.
+|  Gets a signal by its PID on the node, in the last moments of a move
+:  The signal goes to the old copy, and ends with it. Use *mosixctl kill*, or signal *mosix-run*.
 |  Listens without *--net*, and is moved
 :  The job listens on the node where it runs. When it leaves home, the home forwards the TCP ports
    on which it listens at that moment, 64 at most. Clients at home still reach those through
