@@ -22,6 +22,7 @@
 #include "cli/run/user/signal_bit.h"
 #include "common/checkpoint/head.h"
 #include "common/clock.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 
@@ -530,6 +531,7 @@ static struct deputy_end end_of_job(struct deputy *d)
 struct deputy_end deputy_run(struct deputy *d)
 {
 	struct deputy_end end;
+	int status;
 
 	/* The link frees a buffer whenever it runs empty. New pages each time would slow a pipe. */
 	mallopt(M_MMAP_THRESHOLD, HEAP_KEPT_BYTES);
@@ -549,7 +551,10 @@ struct deputy_end deputy_run(struct deputy *d)
 	give_back_inputs(d);
 	outputs_give_back(d->outputs);
 	end = end_of_job(d);
+	status = W_EXITCODE(end.exit_status, end.signal);
+	(void)FAIL_POINT("deputy/delivered");
 	if (home_news(d->home)->has_ended)
-		connection_acknowledge_end(d->connection);
+		connection_acknowledge_end(d->connection, status,
+					   !status && (d->opts->queue || d->opts->on_end));
 	return end;
 }

@@ -20,6 +20,7 @@
 #include "daemon/accounts/meters.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/ledger.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
 
 #define SUMS_MAX 65536
@@ -339,7 +340,7 @@ int accounts_new(struct mosixd *d, struct err *e)
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
 		if (end_commands_adopt(j))
 			write_begun(j->spec->ended_job);
-		if (job_has_ended(j))
+		if (job_has_result(j))
 			accounts_job_ended(j);
 	}
 	return 0;

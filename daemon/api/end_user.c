@@ -8,6 +8,7 @@
 
 #include "common/cleanup.h"
 #include "daemon/accounts/accounts.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/signals.h"
@@ -43,7 +44,7 @@ void end_user_request(struct mosixd *d, const struct requester *who, const Mosix
 	accounts_drop_commands(m->value);
 	for (j = jobs_first(d); j; j = next) {
 		next = j->hh.next;
-		if (j->spec->uid != m->value || job_has_ended(j))
+		if (j->spec->uid != m->value || job_has_result(j))
 			continue;
 		reply.left += !j->spec->automatic;
 		if (!j->life.is_killed || j->spec->on_end)

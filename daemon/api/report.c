@@ -20,6 +20,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/usage.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
 #include "daemon/queue/commands.h"
 #include "daemon/sample/sample.h"
@@ -202,6 +203,8 @@ static const char *job_state_name(const struct job *j)
 {
 	if (j->life.is_killed)
 		return "killed";
+	if (job_awaits_deputy(j))
+		return "ending";
 	if (job_is_parked(j))
 		return "parked";
 	if (job_is_moving(j))
@@ -301,7 +304,7 @@ static void sum_into_root(Mosix__JobRow *root, const struct job *child)
 
 static bool is_listed(const struct job_rows *rs, const struct job *j)
 {
-	return !job_has_ended(j) && (rs->all || j->spec->uid == rs->uid);
+	return !job_has_result(j) && (rs->all || j->spec->uid == rs->uid);
 }
 
 struct root_row {

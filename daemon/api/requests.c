@@ -31,6 +31,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/cluster/pending_requests.h"
 #include "daemon/copies/copies.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/end_waiters.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/family.h"
@@ -234,8 +235,14 @@ static void handle_job_request(struct mosixd *d, const struct requester *who, ui
 		return;
 	if (m->op == MOSIX__REQUEST_OP__OP_EXPLAIN && ended_jobs_explain(d, who, id))
 		return;
-	if (!j || job_has_ended(j) || (who->uid != 0 && who->uid != j->spec->uid)) {
+	if (!j || job_has_result(j) || (who->uid != 0 && who->uid != j->spec->uid)) {
 		request_fail(d, who, ESRCH, "There is no job %s", jobid_str(id).s);
+		return;
+	}
+	if (job_has_ended(j) && m->op != MOSIX__REQUEST_OP__OP_KILL) {
+		request_fail(d, who, EAGAIN,
+			     "job %s has ended, but its mosix-run is still writing the output",
+			     jobid_str(id).s);
 		return;
 	}
 	if (!respects_root(j, who, m->op))

@@ -3,12 +3,14 @@
 #include "daemon/home/life.h"
 
 #include <assert.h>
+#include <sys/socket.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/mfs/lost_copies.h"
 #include "common/net/message.h"
+#include "daemon/base/clients.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
 #include "daemon/base/storage/journal.h"
@@ -320,7 +322,10 @@ static void on_deputy_died(struct ev_loop *loop, struct ev_io *w, int revents)
 
 	ev_io_stop(loop, w);
 	process_close(&j->deputy);
-	if (!JOB_STEP(j, RELEASE))
+	/* Its acknowledgement may still be unread; deputy_detach() follows the last frame. */
+	if (job_awaits_deputy(j) && j->client)
+		(void)shutdown(client_fd(j->client), SHUT_RD);
+	else if (!job_release(j, NULL))
 		job_kill(j, "its deputy (mosix-run) has died");
 }
 

@@ -15,6 +15,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
@@ -100,6 +101,11 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 		return err_set(e, -EINVAL, "There is no signal %u", signal);
 	if (signal == SIGKILL && job_is_starting(j)) {
 		job_kill(j, "it got SIGKILL during its start");
+		return 0;
+	}
+	/* Only the deputy is left, and its reader may never take the output. */
+	if (job_awaits_deputy(j) && (signal == SIGKILL || signal == SIGTERM)) {
+		job_lose_output(j, "it was killed before all its output was written");
 		return 0;
 	}
 	if (!job_is_under_way(j))

@@ -121,7 +121,7 @@ static void resume_after_restart(struct job *j)
 		j->deputy = p;
 		job_watch_deputy(j);
 	} else if (j->deputy.pid || !j->spec->detach) {
-		if (!JOB_STEP(j, RELEASE))
+		if (!job_release(j, NULL))
 			job_kill(j, j->deputy.pid ? "its deputy (mosix-run) has died"
 						  : "it has no deputy");
 	} else if (job_has_ended(j)) {

@@ -19,6 +19,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/need.h"
 #include "daemon/home/deputy/deputy.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/job_admission.h"
@@ -320,7 +321,7 @@ enum job_outcome turns_known_outcome(struct mosixd *d, uint64_t job, uint32_t ui
 
 	if ((w && uid && uid != w->record->uid) || (j && uid && uid != j->spec->uid))
 		return OUTCOME_UNKNOWN;
-	if (j && job_has_ended(j) && !j->end.returns)
+	if (j && job_has_result(j) && !j->end.returns)
 		return j->end.status || j->end.lost ? OUTCOME_FAILURE : OUTCOME_SUCCESS;
 	if (j || (w && w->life.state != LIFE_SUBMITTED))
 		return OUTCOME_OPEN;

@@ -5,6 +5,9 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "cli/base/daemon_client.h"
 #include "common/clock.h"
@@ -14,6 +17,7 @@
 #define REDIAL_MS 200
 #define LOST_MS 1000
 #define ACK_FLUSH_MS 1000
+#define ACK_INSIST_MS 10000 /* enough for a restart of mosixd */
 /* Large enough to keep a path busy, small enough not to delay signals for long. */
 #define PATH_QUEUE (128u << 10)
 
@@ -183,17 +187,41 @@ bool connection_terminate_all(struct connection *c)
 	return send_signal(c, SIGTERM, true);
 }
 
-void connection_acknowledge_end(struct connection *c)
+/* A peer that closes its socket with unread data causes ECONNRESET instead of the end of file. */
+static bool has_read_all(int fd, int64_t until_ms)
 {
-	Mosix__GuestRef ref = MOSIX__GUEST_REF__INIT;
+	struct pollfd p = {.fd = fd, .events = POLLIN};
+	char ignored[256];
+	ssize_t n = 1;
 
-	if (!c->daemon)
-		return;
-	ref.has_job = ref.has_gen = true;
-	ref.job = c->job;
-	ref.gen = c->gen;
-	msg_send(c->daemon, MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK, &ref.base, -1);
-	chan_flush(c->daemon, ACK_FLUSH_MS);
+	(void)shutdown(fd, SHUT_WR);
+	while (n > 0 && poll(&p, 1, (int)MAX(until_ms - clock_ms(), 0)) > 0)
+		n = read(fd, ignored, sizeof(ignored));
+	return n == 0;
+}
+
+void connection_acknowledge_end(struct connection *c, int status, bool insists)
+{
+	const int64_t until_ms = clock_ms() + ACK_INSIST_MS;
+	Mosix__JobEnded m = MOSIX__JOB_ENDED__INIT;
+
+	m.has_job = m.has_gen = m.has_status = true;
+	m.job = c->job;
+	m.gen = c->gen;
+	m.status = (uint32_t)status;
+	for (;;) {
+		const bool is_sent =
+			c->daemon &&
+			msg_send(c->daemon, MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK, &m.base, -1) >= 0 &&
+			chan_flush(c->daemon, ACK_FLUSH_MS) == 0;
+
+		if (!insists || (is_sent && has_read_all(chan_fd(c->daemon), until_ms)) ||
+		    clock_ms() >= until_ms)
+			return;
+		control_lost(c);
+		(void)poll(NULL, 0, REDIAL_MS);
+		connection_redial(c);
+	}
 }
 
 /* -------------------------------------------------------------------------------- the path */

@@ -70,7 +70,10 @@ bool connection_fill_path(struct connection *c);
 bool connection_signal(struct connection *c, int sig);
 /* Likewise sends SIGTERM to all processes of the job. */
 bool connection_terminate_all(struct connection *c);
-/* Lets the daemon, if there is one, forget the ended job. Blocks for a second at most. */
-void connection_acknowledge_end(struct connection *c);
+/*
+ * Gives the daemon our final wait(2) @status; without that, the job is no success there. Blocks for
+ * a second at most, or for ten if it @insists until a daemon has read it.
+ */
+void connection_acknowledge_end(struct connection *c, int status, bool insists);
 
 #endif

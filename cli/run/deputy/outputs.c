@@ -162,6 +162,22 @@ static void close_output(struct outputs *o, unsigned int stream)
 		ufd_close(o->to[stream]);
 }
 
+static void note_error(struct outputs *o, unsigned int stream, int r)
+{
+	char name[32];
+
+	if (stream == LINK_OUT || stream == LINK_ERR)
+		snprintf(name, sizeof(name), "standard %s",
+			 stream == LINK_OUT ? "output" : "error");
+	else
+		snprintf(name, sizeof(name), "descriptor %d", o->to[stream]->fd);
+	/* A terminal gives EIO after a hang-up. */
+	if (r != -EPIPE && (r != -EIO || o->to[stream]->seekable) && stream != LINK_TTY_OUT) {
+		voice_say(o->voice, "cannot write to %s: %s", name, strerror(-r));
+		o->error = stream == LINK_ERR ? o->error : r;
+	}
+}
+
 bool outputs_close_ended(struct outputs *o)
 {
 	bool any = false;
@@ -169,6 +185,9 @@ bool outputs_close_ended(struct outputs *o)
 	for (unsigned int s = 0; s < endpoint_stream_end(o->ep); s++) {
 		if (!o->to[s] || !endpoint_is_at_end(o->ep, s))
 			continue;
+		/* NFS reports a full quota only when a descriptor is closed. */
+		if (o->to[s]->seekable && close(dup(o->to[s]->fd)) < 0 && errno != EBADF)
+			note_error(o, s, -errno);
 		endpoint_end_delivered(o->ep, s);
 		close_output(o, s);
 		any = true;
@@ -189,17 +208,7 @@ int64_t outputs_deadline_ms(const struct outputs *o)
 
 static void output_failed(struct outputs *o, unsigned int stream, int r)
 {
-	char name[32];
-
-	if (stream == LINK_OUT || stream == LINK_ERR)
-		snprintf(name, sizeof(name), "standard %s",
-			 stream == LINK_OUT ? "output" : "error");
-	else
-		snprintf(name, sizeof(name), "descriptor %d", o->to[stream]->fd);
-	if (r != -EPIPE && r != -EIO && stream != LINK_TTY_OUT) {
-		voice_say(o->voice, "cannot write to %s: %s", name, strerror(-r));
-		o->error = stream == LINK_ERR ? o->error : r;
-	}
+	note_error(o, stream, r);
 	endpoint_break(o->ep, stream);
 	close_output(o, stream);
 }

@@ -9,6 +9,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/job_link.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/jobs.h"
@@ -33,6 +34,8 @@ void deputy_detach(struct job *j, struct client *c)
 		return;
 	j->client = NULL;
 	job_link_down(j);
+	if (job_awaits_deputy(j) && j->deputy.pidfd < 0 && !j->d->stopping)
+		job_release(j, NULL);
 }
 
 static void send_result(struct client *c, uint64_t serial, Mosix__JobStartResult m)

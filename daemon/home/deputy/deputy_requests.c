@@ -24,6 +24,7 @@
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/deputy/input_relay.h"
 #include "daemon/home/deputy/job_link.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/life.h"
 #include "daemon/home/record.h"
@@ -226,6 +227,17 @@ static int on_family_note(struct client *c, const struct chan_frame *f)
 	return 0;
 }
 
+static int on_ended_ack(struct client *c, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__JobEnded *m =
+		msg_unpack(&mosix__job_ended__descriptor, f->body, f->len);
+
+	if (!m)
+		return -EPROTO;
+	job_release(c->job, m);
+	return 0;
+}
+
 int deputy_on_frame(struct client *c, struct chan_frame *f)
 {
 	if (f->type == MOSIX__MSG_TYPE__MSG_JOB_START)
@@ -243,8 +255,7 @@ int deputy_on_frame(struct client *c, struct chan_frame *f)
 	case MOSIX__MSG_TYPE__MSG_LINK:
 		return on_link(c, f);
 	case MOSIX__MSG_TYPE__MSG_JOB_ENDED_ACK:
-		JOB_STEP(c->job, RELEASE);
-		return 0;
+		return on_ended_ack(c, f);
 	default:
 		return -EPROTO;
 	}

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "common/job_id.h"
 #include "common/log.h"
@@ -82,6 +83,63 @@ static void explain_sigill(struct job *j)
 	add_warning(j, e.text);
 }
 
+bool job_awaits_deputy(const struct job *j)
+{
+	/* An automatic child reports only to its parent, which waits for the deputy. */
+	return job_has_ended(j) && j->deputy.pid && !j->spec->automatic && !j->end.status &&
+	       !j->end.lost && !j->end.returns;
+}
+
+bool job_has_result(const struct job *j)
+{
+	return job_has_ended(j) && !job_awaits_deputy(j);
+}
+
+static void record_end(struct job *j)
+{
+	j->record.has_end = job_write_record(j) >= 0;
+	if (!j->record.has_end)
+		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
+}
+
+static void announce_end(struct job *j)
+{
+	log_end(j);
+	if (!j->end.returns)
+		job_waiters_notify(j);
+	PUBLISH(j->d, job_ended, j);
+}
+
+/* Follows job_awaits_deputy(). @problem is NULL if the job has succeeded. */
+static void settle_end(struct job *j, const char *problem)
+{
+	if (problem) {
+		j->end.status = W_EXITCODE(EXIT_FAILED, 0);
+		add_warning(j, problem);
+	} else {
+		j->deputy.pid = 0;
+	}
+	record_end(j);
+	announce_end(j);
+}
+
+void job_lose_output(struct job *j, const char *why)
+{
+	j->end.lost = true;
+	settle_end(j, why);
+	job_send_ended(j);
+}
+
+bool job_release(struct job *j, const Mosix__JobEnded *ack)
+{
+	if (job_awaits_deputy(j) && !ack)
+		job_lose_output(j, "its mosix-run has not confirmed that all output is written");
+	else if (job_awaits_deputy(j))
+		settle_end(j,
+			   ack->status ? "its mosix-run has failed at its output or input" : NULL);
+	return JOB_STEP(j, RELEASE);
+}
+
 void job_note_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 {
 	j->end.status = m ? m->status : SIGKILL;
@@ -98,18 +156,16 @@ void job_note_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 			    "the job has outgrown its block of PIDs, so some of its processes have "
 			    "had the same PIDs as those of your other jobs");
 	PUBLISH(j->d, job_ending, j);
-	j->record.has_end = job_write_record(j) >= 0;
-	if (!j->record.has_end)
-		log_err("Job %s: cannot record its end (is /run full?)", jobid_str(j->id).s);
+	record_end(j);
 	family_note_end(j);
 	keep_end_for_root(j);
-	log_end(j);
 	job_send_ended(j);
-	if (!j->end.returns)
-		job_waiters_notify(j);
-	PUBLISH(j->d, job_ended, j);
+	if (job_has_result(j))
+		announce_end(j);
 	/* Without a live deputy, no acknowledgement will come. */
-	if (j->deputy.pidfd < 0)
+	if (j->deputy.pidfd < 0 && job_awaits_deputy(j))
+		job_release(j, NULL);
+	else if (j->deputy.pidfd < 0)
 		job_archive_end(j);
 }
 
@@ -124,6 +180,8 @@ void job_remove(struct job *j)
 		log_err("Cannot remove the record of job %s: %s", jobid_str(j->id).s, strerror(-r));
 	if (j->spec->detach && !ended_jobs_has(j->d, j->id))
 		job_store_remove(j->d, j->id);
+	if (!j->spec->detach && j->spec->queue && !j->end.returns)
+		ended_jobs_keep_status(j);
 	if (j->record.withholds_ack)
 		jobs_send_ack(j->d, j->copy.node, j->id, j->copy.gen);
 	job_drop(j);

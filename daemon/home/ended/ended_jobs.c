@@ -17,6 +17,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/ledger.h"
 #include "daemon/cluster/requester.h"
+#include "daemon/home/ended/end.h"
 #include "daemon/home/ended/end_waiters.h"
 #include "daemon/home/ended/exit_statuses.h"
 #include "daemon/home/ended/notices.h"
@@ -274,6 +275,14 @@ bool ended_jobs_add(const struct job *j)
 	return job_store_write(j->d, j->id, &m.base) == 0;
 }
 
+void ended_jobs_keep_status(const struct job *j)
+{
+	Mosix__JobRecord m;
+
+	fill_end_record(&m, j);
+	(void)add_status(j->d->jobs->ended, &m);
+}
+
 bool ended_jobs_add_notice(struct mosixd *d, uint64_t job, const char *text)
 {
 	const struct ended_job *x = ended_job_find(d, job);
@@ -453,8 +462,8 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 		PUBLISH(d, find_waiting, d, job, &owner);
 	if (owner < 0 || (who->uid && who->uid != owner)) {
 		request_fail(d, who, ESRCH,
-			     "There is no job %s. Exit statuses are kept only for detached jobs, "
-			     "for a week",
+			     "There is no job %s. Exit statuses are kept only for detached jobs "
+			     "and those of the queue, for a week",
 			     jobid_str(job).s);
 		return;
 	}
@@ -463,7 +472,7 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 	} else if (s) {
 		m = record_of_status(s);
 		reply_ended(d, who, &m);
-	} else if (j && job_has_ended(j) && !j->end.returns) {
+	} else if (j && job_has_result(j) && !j->end.returns) {
 		/* Its deputy is still busy with the output. */
 		fill_end_record(&m, j);
 		reply_ended(d, who, &m);

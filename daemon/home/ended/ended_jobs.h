@@ -26,6 +26,8 @@ bool ended_jobs_has(const struct mosixd *d, uint64_t job);
 int ended_jobs_outcome(struct mosixd *d, uint64_t job, uint32_t uid);
 /* Records how a detached job ended. Returns true if job_stored() will report the write. */
 bool ended_jobs_add(const struct job *j);
+/* Records only the exit status, for a job with a deputy. */
+void ended_jobs_keep_status(const struct job *j);
 /* Records the wait(2) @status of a task that has never become a job, and tells its waiters. */
 void ended_jobs_add_status(struct mosixd *d, uint64_t job, uint32_t uid, uint32_t status);
 /* Returns the wait(2) status of a job whose outcome is a failure. */

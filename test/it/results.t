@@ -1,0 +1,88 @@
+#!/bin/bash
+# Checks that no command calls failed or unknown work a success.
+# everyday: output that is not written; wait and mosix-batch --state after failures; lists that lack jobs; long names
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+lab_need 2
+. "$test_dir/queue.sh"
+
+step() { try "$1" afresh_and "$2"; }
+slurm() { here env PATH=/usr/lib/mosix/slurm:/usr/bin "$@"; }
+shows() { assert_eq "$(slurm "${@:2}" | xargs)" "$1"; } # TEXT COMMAND...
+says() {                                                # STATUS PATTERN COMMAND...
+	local said
+	said=$(assert_status "$1" slurm "${@:3}" 2>&1)
+	assert_match "$said" "$2"
+}
+await_go='until [ -e go ]; do sleep 0.05; done'
+
+# attached PROGRAM REDIRECTION: starts a job of the queue with its mosix-run, and one that follows it; sets $first and $next
+attached() {
+	here bash -c 'mosix-run -q --on n2 --on-end "echo \$MOSIX_STATE \$MOSIX_STATUS >end" sh -c "$0" '"$2" \
+		"echo \$MOSIX_JOB >number; $await_go; $1" </dev/null &
+	wait_for 20 here test -s number
+	first=$(here cat number)
+	next=$(submit --after "$first" -o /dev/null touch followed)
+	here touch go
+}
+
+all_agree() { # STATUS STATE
+	ends_with "$1" "$first"
+	ends_with "$1" "$next"
+	wait_for 20 here test -s end
+	assert_eq "$(here cat end)" "$2 $1"
+	ends_with "$1" "$first"
+	[ "$1" = 0 ] || here test ! -e followed
+}
+
+full_disk() {
+	attached 'echo result' '>/dev/full'
+	assert_status 125 wait $!
+	all_agree 125 failed
+	shows FAILED sacct -nPo State -j "${first#1.}001"
+}
+step "a job whose output cannot be written has failed for everybody" full_disk
+
+# The first page of the shell's memory is a regular file whose writes fail with EIO.
+bad_disk() { says 125 'cannot write to standard output' sh -c 'exec 3>/proc/$$/mem; mosix-run -n n2 echo result >&3 3>&-; exit'; }
+step "an I/O error of the output file fails the job" bad_disk
+
+# unconfirmed: leaves a job whose program has succeeded, and whose mosix-run has not confirmed that
+unconfirmed() {
+	needs_fail_points
+	on_exit confirm
+	test_number deputy/delivered pause n1
+	attached 'echo result' '>out'
+	wait_for 20 state_is "$first" ending
+}
+confirm() { lab sh n1 sh -c 'rm -f /run/mosix-fail/deputy.delivered*'; }
+
+late_success() {
+	unconfirmed
+	crash n1
+	state_is "$next" waiting
+	here test ! -e end
+	lab sh n1 systemctl stop mosixd
+	confirm
+	lab sh n1 systemctl start mosixd
+	wait $!
+	all_agree 0 'done'
+}
+step "a job succeeds when its mosix-run says so, also across restarts of mosixd" late_success
+
+dead_deputy() {
+	unconfirmed
+	here kill -KILL "$(here mosixctl ps -o pid "$first" | tail -n +2 | xargs)"
+	confirm
+	all_agree 125 lost
+}
+step "a job is lost if its mosix-run dies before that" dead_deputy
+
+killed_unconfirmed() {
+	unconfirmed
+	here mosixctl kill "$first"
+	all_agree 125 lost
+	confirm
+	wait $!
+}
+step "kill ends the wait for a mosix-run that hangs" killed_unconfirmed
