@@ -196,7 +196,7 @@ done
 # old_job: prints a job that has ended with status 7, and whose whole record is gone
 old_job() {
 	test_number ended/records 1 n1
-	alice sh -c 'job=$(mosix-run -d sh -c "exit 7"); mosixctl wait $job; mosixctl wait $(mosix-run -d true); echo $job'
+	alice sh -c 'job=$(mosix-run -d sh -c "exit 7"); mosixctl wait $job; mosixctl wait $(mosix-run -d false); echo $job'
 }
 
 needs_no_disk() {

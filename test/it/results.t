@@ -86,3 +86,20 @@ killed_unconfirmed() {
 	wait $!
 }
 step "kill ends the wait for a mosix-run that hangs" killed_unconfirmed
+
+waits() {
+	local name=w$$ bad good
+	says 127 'no job of this node matches' mosixctl wait --name "$name"
+	good=$(submit -J "$name" true)
+	ends_with 0 --name "$name"
+	bad=$(submit -J "$name" sh -c 'exit 3')
+	says 3 "job $bad has ended with status 3" mosixctl wait --name "$name"
+	ends_with 3 "$bad" "$good"
+	on_exit 'lab sh n1 rm -f /run/mosix-fail/ended.records'
+	test_number ended/records 1 n1
+	ends_with 0 "$(submit -J "$name" true)"
+	ends_with 3 --name "$name"
+	lab sh n1 rm /run/mosix-fail/ended.records
+	ends_with 0 --user alice
+}
+step "wait fails if any of its jobs has failed, or if a name matches none" waits

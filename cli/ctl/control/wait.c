@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosixctl wait: waits for each named job in turn, and exits with the status of the job in the last
- * argument. The wait continues across a restart of mosixd or a broken link to the job's home.
+ * mosixctl wait: waits for each named job in turn, and exits with the status of the last one that
+ * has failed. The wait continues across a restart of mosixd or a broken link to the job's home.
  */
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/base/waiting_jobs.h"
@@ -64,7 +65,7 @@ static int ask_with_retries(struct ctl *ctl, const Mosix__Request *q, Mosix__Rep
 	}
 }
 
-static void print_problem(const Mosix__JobRow *row)
+static void print_problem(const Mosix__JobRow *row, bool is_among_others)
 {
 	const char *text = row->problem ? row->problem : "";
 
@@ -76,6 +77,9 @@ static void print_problem(const Mosix__JobRow *row)
 		ctl_warn("job %s has reached its time limit", jobid_str(row->job).s);
 	else if (ended_has_problem(row))
 		ctl_warn("job %s has failed: %s", jobid_str(row->job).s, text);
+	else if (row->status && is_among_others)
+		ctl_warn("job %s has ended with status %d", jobid_str(row->job).s,
+			 ended_exit_status(row));
 }
 
 /* Appends a job's row. @problem says why its exit status is unknown, or is NULL. */
@@ -97,11 +101,16 @@ static int wait_failed(const struct ctl *ctl, const char *target, json_t *rows, 
 	return ctl->json ? status : ctl_fail(status, e);
 }
 
-/*
- * Returns the job's status, but 0 for a job that options have @matched: they miss the jobs that
- * have ended already, so the status would depend on chance.
- */
-static int wait_for_job(struct ctl *ctl, const char *target, bool matched, json_t *rows)
+static int report_end(const struct ctl *ctl, const Mosix__JobRow *row, json_t *rows)
+{
+	if (rows)
+		add_row(rows, ended_json(row), NULL);
+	if (!ctl->quiet)
+		print_problem(row, ctl->argc != 1);
+	return ended_exit_status(row);
+}
+
+static int wait_for_job(struct ctl *ctl, const char *target, json_t *rows)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_WAIT);
@@ -110,17 +119,14 @@ static int wait_for_job(struct ctl *ctl, const char *target, bool matched, json_
 
 	(void)ctl_parse_job(target, &q);
 	r = ask_with_retries(ctl, &q, &m, &e);
-	if (r == -ESRCH && matched)
-		return 0;
+	if (r == -ESRCH && !ctl->argc)
+		r = err_set(&e, -ENODATA, "job %s has ended, and only its mosix-run knows how",
+			    target);
 	if (r == 0 && !m->n_jobs)
 		r = err_set(&e, -EPROTO, "mosixd did not report how job %s ended", target);
 	if (r < 0)
 		return wait_failed(ctl, target, rows, r == -ESRCH ? EXIT_NO_JOB : EXIT_UNKNOWN, &e);
-	if (rows)
-		add_row(rows, ended_json(m->jobs[0]), NULL);
-	if (!ctl->quiet)
-		print_problem(m->jobs[0]);
-	return matched ? 0 : ended_exit_status(m->jobs[0]);
+	return report_end(ctl, m->jobs[0], rows);
 }
 
 static int connect_first(struct ctl *ctl)
@@ -133,19 +139,44 @@ static int connect_first(struct ctl *ctl)
 	return ctl_fail(r == -ENOENT || r == -ECONNREFUSED ? CTL_NO_DAEMON : EXIT_UNKNOWN, &e);
 }
 
-/* The jobs may just have ended. If none has, the name is wrong, and status 0 would mislead. */
-static void warn_of_unknown_name(struct ctl *ctl)
+static bool is_chosen(const struct job_choice *jobs, uint64_t job)
+{
+	const struct jobid_text text = jobid_str(job);
+
+	for (size_t i = 0; i < jobs->count; i++)
+		if (!strcmp(job_choice_at(jobs, i), text.s))
+			return true;
+	return false;
+}
+
+/* Reports the jobs of this name that have ended already, or the status would depend on chance. */
+static int report_earlier_ends(struct ctl *ctl, const struct job_choice *jobs, json_t *rows)
 {
 	_cleanup_(msg_freep) Mosix__Reply *ended = NULL;
 	Mosix__Request q = job_choice_request(ctl);
+	int status = 0;
 	struct err e;
 
 	q.has_ended = q.ended = true;
-	if (waiting_jobs_ask(ctl->chan, &q, 0, &ended, &e) == 0 && !job_choice_filter(ctl, ended) &&
-	    !ended->n_jobs)
-		ctl_warn("no job of this node matches the name '%s', so there is nothing to wait "
-			 "for",
-			 ctl->name);
+	if (waiting_jobs_ask(ctl->chan, &q, 0, &ended, &e) < 0)
+		return wait_failed(ctl, ctl->name, rows, EXIT_UNKNOWN, &e);
+	(void)job_choice_filter(ctl, ended); /* the options have passed it before */
+	if (!jobs->count && !ended->n_jobs) {
+		err_set(&e, 0, "no job of this node matches the name '%s'", ctl->name);
+		return wait_failed(ctl, ctl->name, rows, EXIT_NO_JOB, &e);
+	}
+	for (size_t i = 0; i < ended->n_jobs; i++) {
+		const Mosix__JobRow *row = ended->jobs[i];
+		int r;
+
+		/* An array answers for its tasks, and a job with several nodes for its parts. */
+		if ((row->queue && (row->queue->array_job || row->queue->leader)) ||
+		    is_chosen(jobs, row->job))
+			continue;
+		r = report_end(ctl, row, rows);
+		status = r ? r : status;
+	}
+	return status;
 }
 
 int ctl_wait(struct ctl *ctl)
@@ -158,11 +189,14 @@ int ctl_wait(struct ctl *ctl)
 		status = connect_first(ctl);
 	if (status)
 		return status;
-	if (!jobs.count && ctl->name && !ctl->waiting && !ctl->quiet)
-		warn_of_unknown_name(ctl);
 	rows = ctl->json ? json_array() : NULL;
-	for (size_t i = 0; i < jobs.count && !(jobs.matches && status); i++)
-		status = wait_for_job(ctl, job_choice_at(&jobs, i), jobs.matches, rows);
+	if (ctl->name && !ctl->waiting)
+		status = report_earlier_ends(ctl, &jobs, rows);
+	for (size_t i = 0; i < jobs.count; i++) {
+		const int r = wait_for_job(ctl, job_choice_at(&jobs, i), rows);
+
+		status = r ? r : status;
+	}
 	if (ctl->json)
 		(void)ctl_json_print(json_pack("{s:o}", "jobs", rows));
 	return status;

@@ -38,8 +38,9 @@ struct ended_job {
 	UT_hash_handle hh;
 };
 
+/* A user has one for successes and one for failures, so that no success displaces a failure. */
 struct owner {
-	uint32_t uid;
+	uint64_t key;
 	unsigned int count;
 	struct ended_job *jobs;
 	UT_hash_handle hh;
@@ -130,37 +131,42 @@ static void ended_job_remove(struct mosixd *d, struct ended_job *x)
 	ended_job_free(d->jobs->ended, x);
 }
 
-static struct owner *find_owner(const struct ended_jobs *t, uint32_t uid)
+static uint64_t owner_key(const Mosix__JobRecord *m)
+{
+	return (uint64_t)m->uid << 1 | (m->status || m->lost);
+}
+
+static struct owner *find_owner(const struct ended_jobs *t, uint64_t key)
 {
 	struct owner *o;
 
-	HASH_FIND(hh, t->owners, &uid, sizeof(uid), o);
+	HASH_FIND(hh, t->owners, &key, sizeof(key), o);
 	return o;
 }
 
-static struct owner *get_owner(struct ended_jobs *t, uint32_t uid)
+static struct owner *get_owner(struct ended_jobs *t, uint64_t key)
 {
-	struct owner *o = find_owner(t, uid);
+	struct owner *o = find_owner(t, key);
 
 	if (o)
 		return o;
 	o = calloc(1, sizeof(*o));
 	if (!o)
 		return NULL;
-	o->uid = uid;
-	HASH_ADD(hh, t->owners, uid, sizeof(uid), o);
+	o->key = key;
+	HASH_ADD(hh, t->owners, key, sizeof(key), o);
 	return o;
 }
 
-/* Drops the oldest records of @uid if that user is at the limit, and expired records. */
-static void make_room(struct mosixd *d, uint32_t uid)
+/* Drops the oldest records of an owner that is at the limit, and expired records. */
+static void make_room(struct mosixd *d, uint64_t key)
 {
 	const uint64_t now = (uint64_t)time(NULL);
 	struct ended_jobs *t = d->jobs->ended;
 	struct ended_job *x, *next;
 	const struct owner *o;
 
-	while ((o = find_owner(t, uid)) && o->count >= RECORDS_PER_USER)
+	while ((o = find_owner(t, key)) && o->count >= RECORDS_PER_USER)
 		ended_job_remove(d, o->jobs);
 	if (clock_ms() < t->sweep_ms)
 		return;
@@ -193,7 +199,7 @@ void ended_jobs_take(struct mosixd *d, const Mosix__JobRecord *record)
 	struct owner *o = NULL;
 
 	if (add_status(t, record) == 0 && x && copy)
-		o = get_owner(t, record->uid);
+		o = get_owner(t, owner_key(record));
 	if (!o) {
 		log_err("Job %s: out of memory, its exit status is lost", jobid_str(record->job).s);
 		free(x);
@@ -266,8 +272,8 @@ bool ended_jobs_add(const struct job *j)
 
 	if (ended_job_find(j->d, j->id))
 		return false;
-	make_room(j->d, j->spec->uid);
 	fill_end_record(&m, j);
+	make_room(j->d, owner_key(&m));
 	m.output = output;
 	m.has_queue = j->spec->queue && msg_pack(&j->spec->queue->base, &queue, &m.queue.len) == 0;
 	m.queue.data = queue;
