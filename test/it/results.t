@@ -103,3 +103,26 @@ waits() {
 	ends_with 0 --user alice
 }
 step "wait fails if any of its jobs has failed, or if a name matches none" waits
+
+night() { here mosix-batch --detach --state state -o logs "$@" night; }
+failed_lines() {
+	local jobs
+	here sh -c 'cat >night' <<-EOF
+		test -e input && echo b >>ran
+		echo a >>ran
+		$await_go; echo c >>ran
+	EOF
+	mapfile -t jobs < <(night)
+	ends_with 1 "${jobs[@]:0:2}"
+	says 125 "line 3 has not ended as job ${jobs[2]}" mosix-batch --state state night
+	here touch input
+	mapfile -t -O 3 jobs < <(night)
+	assert_eq "${#jobs[@]}" 4
+	here touch go
+	ends_with 0 "${jobs[@]:1}"
+	assert_eq "$(night)" ""
+	assert_eq "$(here sort ran | xargs)" 'a b c'
+	here sed -i '$s/ [0-9.]*$/ 1.99999999 queued/' state
+	says 125 'line 3 .* is no longer known' mosix-batch --detach --state state night
+}
+step "mosix-batch --detach --state runs failed lines again, and no others" failed_lines
