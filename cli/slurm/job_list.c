@@ -18,8 +18,6 @@
 #include "common/word_list.h"
 #include "policy/queue/wish.h"
 
-#define NAME_BYTES 63 /* that mosixd keeps */
-
 static const char *const state_names[STATE_COUNT][2] = {
 	{"PENDING", "PD"},    {"RUNNING", "R"},    {"SUSPENDED", "S"},
 	{"COMPLETING", "CG"}, {"COMPLETED", "CD"}, {"CANCELLED", "CA"},
@@ -303,11 +301,11 @@ static void parse_users(struct choice *c, const char *list)
 
 static bool has_name(const char *list, const char *name)
 {
-	if (!strncmp(list, name, NAME_BYTES))
+	if (!strcmp(list, name))
 		return true;
 	for (size_t len; *list; list += len + (list[len] != '\0')) {
 		len = strcspn(list, ",");
-		if (MIN(len, NAME_BYTES) == strlen(name) && !strncmp(list, name, strlen(name)))
+		if (len == strlen(name) && !strncmp(list, name, len))
 			return true;
 	}
 	return false;

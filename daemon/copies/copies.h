@@ -8,6 +8,7 @@
 #define MOSIX_DAEMON_COPIES_COPIES_H
 
 #include <ev.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <uthash.h>
@@ -94,7 +95,7 @@ struct copy {
 	uint64_t cards;      /* its GPUs (policy/queue/cards.h), or CARDS_UNKNOWN */
 	bool in_user_cgroup; /* its cgroup is below its user's (daemon/base/user_cgroup.h) */
 	bool has_scratch;    /* see scratch.h */
-	char name[64];
+	char name[NAME_MAX + 1];
 	char command[256];
 	uint64_t start_time;      /* seconds since the epoch */
 	uint64_t cpu_usec, rss;   /* as the guest last reported; rss in bytes */

@@ -32,7 +32,7 @@ static const struct {
 static struct way {
 	uint64_t job;
 	uint32_t uid;
-	char name[128];
+	char name[NAME_MAX + 1];
 	struct packer moves; /* the oldest first */
 	bool has_ended;
 	struct way *prev, *next; /* in @ended, the oldest first */

@@ -126,3 +126,15 @@ failed_lines() {
 	says 125 'line 3 .* is no longer known' mosix-batch --detach --state state night
 }
 step "mosix-batch --detach --state runs failed lines again, and no others" failed_lines
+
+long_names() {
+	local name one two
+	name=$(printf %0254d 0)
+	one=$(slurm sbatch --parsable -J "${name}1" --wrap 'sleep 1000')
+	two=$(slurm sbatch --parsable -J "${name}2" --wrap 'sleep 1000')
+	slurm scancel -n "${name}1"
+	wait_for 20 shows CANCELLED sacct -nPo State -j "$one"
+	wait_for 20 shows "$two ${name}2 R" squeue -ho '%i %j %t'
+	says 125 'name exceeds 255 bytes' mosix-run -J "${name}12" true
+}
+step "a name is kept whole or refused" long_names

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
@@ -40,7 +41,6 @@
 #include "job/container/home_mounts.h"
 #include "job/container/job_spec.h"
 
-#define NAME_LEN 63
 #define IGNORED_MAX 64
 #define ON_END_MAX 4096
 #define NODE_MAX 65535
@@ -68,6 +68,9 @@ static int check_strings(const Mosix__JobSpec *s, struct err *e)
 	if (s->has_program &&
 	    (!s->program.len || s->program.len >= PATH_MAX || !is_string(&s->program)))
 		return err_set(e, -EINVAL, "The program's path is not valid");
+	if (s->name && strlen(s->name) > NAME_MAX)
+		return err_set(e, -ENAMETOOLONG,
+			       "the job's name exceeds %d bytes; choose a shorter one", NAME_MAX);
 	if (s->on_end && strlen(s->on_end) > ON_END_MAX)
 		return err_set(e, -E2BIG,
 			       "the command of --on-end exceeds %d bytes; put it into a script",
@@ -173,14 +176,10 @@ static int set_name(Mosix__JobSpec *s)
 	const ProtobufCBinaryData *arg = &s->argv[0];
 	const uint8_t *slash = memrchr(arg->data, '/', arg->len);
 	size_t skip = slash ? (size_t)(slash - arg->data) + 1 : 0;
-	char name[NAME_LEN + 1];
-	size_t len;
 
 	if (s->name && s->name[0])
-		return set_string(&s->name, s->name, NAME_LEN);
-	len = arg->len - skip < NAME_LEN ? arg->len - skip : NAME_LEN;
-	memcpy(name, arg->data + skip, len);
-	return set_string(&s->name, name, len);
+		return 0;
+	return set_string(&s->name, (const char *)arg->data + skip, MIN(arg->len - skip, NAME_MAX));
 }
 
 /* Replaces the list *@ret with the mount points of @m, stealing their strings. */
