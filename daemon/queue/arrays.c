@@ -15,7 +15,6 @@
 #include "policy/queue/task_ranges.h"
 
 #define OPEN_MAX TEST_NUMBER("queue/open-tasks", 4096)
-#define SKIPPED_MAX 1000
 #define ENDS_PER_TURN TEST_NUMBER("queue/unborn-ends", 4096) /* for all killed arrays together */
 
 static struct ev_timer review;
@@ -25,18 +24,16 @@ static uint64_t job_at(const struct task_array *a, uint32_t position)
 	return a->job->record->job + 1 + position;
 }
 
-static bool is_skipped(const Mosix__WaitingJob *m, uint32_t position)
+static void pass_task(struct task_array *a)
 {
-	return array_has_id(m->skipped_tasks, m->n_skipped_tasks, position);
+	a->skipped_ahead -= waiting_is_skipped(a, a->job->record->next_task++);
 }
 
 static void update_counts(struct task_array *a)
 {
 	const Mosix__WaitingJob *m = a->job->record;
 
-	a->wire.ended = m->next_task - (uint32_t)a->open_count;
-	for (size_t i = 0; i < m->n_skipped_tasks; i++)
-		a->wire.ended += m->skipped_tasks[i] >= m->next_task;
+	a->wire.ended = m->next_task - (uint32_t)a->open_count + a->skipped_ahead;
 	a->wire.failed = m->failed_tasks;
 }
 
@@ -98,12 +95,12 @@ static void end_waiting_tasks(struct mosixd *d, struct task_array *a, uint32_t s
 			timer_soon(d->loop, &review);
 			break;
 		}
-		if (!is_skipped(m, position) &&
+		if (!waiting_is_skipped(a, position) &&
 		    turns_known_outcome(d, job_at(a, position), 0) != OUTCOME_UNKNOWN &&
 		    !open_task(d, a, position))
 			return;
-		m->next_task++;
-		if (!is_skipped(m, position) &&
+		pass_task(a);
+		if (!waiting_is_skipped(a, position) &&
 		    turns_known_outcome(d, job_at(a, position), 0) == OUTCOME_UNKNOWN)
 			end_unborn(d, a, job_at(a, position), m->end_status);
 	}
@@ -140,8 +137,8 @@ static void advance(struct mosixd *d, struct task_array *a, uint32_t share)
 	if (m->has_end_status)
 		end_waiting_tasks(d, a, share);
 	while (!m->has_end_status && may_open_task(a) &&
-	       (is_skipped(m, m->next_task) || open_task(d, a, m->next_task)))
-		m->next_task++;
+	       (waiting_is_skipped(a, m->next_task) || open_task(d, a, m->next_task)))
+		pass_task(a);
 	if (m->next_task != before) {
 		FAIL_POINT("queue/tasks-opened");
 		waiting_save(a->job);
@@ -207,17 +204,11 @@ uint64_t arrays_find_task(struct mosixd *d, uint64_t array, uint32_t index, uint
 int arrays_skip_task(struct mosixd *d, struct waiting_job *w, uint64_t job, uint32_t status,
 		     struct err *e)
 {
-	Mosix__WaitingJob *m = w->record;
+	const int r = waiting_skip_task(w, (uint32_t)(job - w->record->job - 1), e);
 
-	if (m->n_skipped_tasks == SKIPPED_MAX)
-		return err_set(
-			e, -EAGAIN,
-			"%d tasks of the array were killed ahead of their turn, which is the "
-			"limit; kill the whole array",
-			SKIPPED_MAX);
-	if (ARRAY_RESERVE(m->skipped_tasks, ARRAY_NO_CAPACITY, m->n_skipped_tasks + 1) < 0)
-		return err_sys(e, -ENOMEM, "cannot kill the task");
-	m->skipped_tasks[m->n_skipped_tasks++] = (uint32_t)(job - m->job - 1);
+	if (r < 0)
+		return r;
+	w->array->skipped_ahead++;
 	end_unborn(d, w->array, job, status);
 	update_counts(w->array);
 	waiting_save(w);
@@ -240,6 +231,8 @@ static void recover(struct mosixd *d, struct task_array *a)
 	Mosix__WaitingJob *m = a->job->record;
 	const Mosix__WaitingJob recorded = *m;
 
+	for (uint32_t position = m->next_task; a->skipped && position < a->count; position++)
+		a->skipped_ahead += waiting_is_skipped(a, position);
 	m->failed_tasks = 0;
 	for (uint32_t position = 0; position < m->next_task; position++)
 		if (turns_known_outcome(d, job_at(a, position), 0) != OUTCOME_UNKNOWN &&

@@ -119,6 +119,11 @@ static int compare_arrays(const void *first, const void *second)
 	return (a->number > b->number + b->count) - (b->number > a->number + a->count);
 }
 
+bool waiting_is_skipped(const struct task_array *a, uint32_t position)
+{
+	return a->skipped && isset(a->skipped, position);
+}
+
 struct waiting_job *waiting_array_before(uint64_t job)
 {
 	struct task_array *const *found = (struct task_array *const *)tfind(
@@ -126,7 +131,7 @@ struct waiting_job *waiting_array_before(uint64_t job)
 	const Mosix__WaitingJob *m = found ? (*found)->job->record : NULL;
 
 	if (!m || job <= m->job + m->next_task ||
-	    array_has_id(m->skipped_tasks, m->n_skipped_tasks, (uint32_t)(job - m->job - 1)))
+	    waiting_is_skipped(*found, (uint32_t)(job - m->job - 1)))
 		return NULL;
 	return (*found)->job;
 }
@@ -176,6 +181,30 @@ static void insert(struct queue_user *u, struct waiting_job *w, Mosix__WaitingJo
 	recount(u);
 }
 
+/* Takes @bits, with one for each task, as the skipped ones of the array @w. */
+static void set_skipped(struct waiting_job *w, uint8_t *bits)
+{
+	struct queue_user *u = find_user(w->record->uid);
+	const uint32_t bytes = bits ? howmany(w->array->count, CHAR_BIT) : 0;
+
+	w->array->skipped = bits;
+	w->bytes += bytes;
+	u->job_bytes += bytes;
+	recount(u);
+}
+
+/* Returns false if memory runs out. */
+static bool mark_skipped(struct waiting_job *w, uint32_t position)
+{
+	struct task_array *a = w->array;
+
+	if (!a->skipped)
+		set_skipped(w, calloc(howmany(a->count, CHAR_BIT), 1));
+	if (a->skipped && position < a->count)
+		setbit(a->skipped, position);
+	return a->skipped;
+}
+
 static void drop(struct waiting_job *w)
 {
 	struct queue_user *u = find_user(w->record->uid);
@@ -190,6 +219,7 @@ static void drop(struct waiting_job *w)
 		DL_DELETE(arrays, w->array);
 		(void)tdelete(w->array, &arrays_by_number, compare_arrays);
 		free(w->array->open);
+		free(w->array->skipped);
 	}
 	msg_free(w->record);
 	free(w->problem);
@@ -223,20 +253,50 @@ static void append_job(Mosix__WaitingJob *job)
 	append(&m);
 }
 
-static void append_all(void *arg)
-{
-	for (const struct queue_user *u = users; u; u = u->hh.next)
-		samples_visit(&u->samples, append_sample);
-	for (const struct waiting_job *w = table; w; w = w->hh.next)
-		append_job(w->record);
-}
-
-void waiting_save(const struct waiting_job *w)
+/* The skipped tasks of all entries of an array add up, so an entry names only new ones. */
+static void append_change(const struct waiting_job *w, uint32_t *skipped, size_t count)
 {
 	Mosix__WaitingJob changed = *w->record;
 
 	changed.has_difference = false;
+	changed.skipped_tasks = skipped;
+	changed.n_skipped_tasks = count;
 	append_job(&changed);
+}
+
+static void append_all(void *arg)
+{
+	static uint32_t skipped[TASKS_MAX];
+
+	for (const struct queue_user *u = users; u; u = u->hh.next)
+		samples_visit(&u->samples, append_sample);
+	for (const struct waiting_job *w = table; w; w = w->hh.next)
+		append_job(w->record);
+	for (const struct task_array *a = arrays; a; a = a->next) {
+		size_t count = 0;
+
+		for (uint32_t i = a->job->record->next_task; a->skipped && i < a->count; i++)
+			if (waiting_is_skipped(a, i) && count < TASKS_MAX)
+				skipped[count++] = i;
+		if (count)
+			append_change(a->job, skipped, count);
+	}
+}
+
+void waiting_save(const struct waiting_job *w)
+{
+	append_change(w, NULL, 0);
+}
+
+int waiting_skip_task(struct waiting_job *w, uint32_t position, struct err *e)
+{
+	if (!w->array->skipped && find_user(w->record->uid)->counted_bytes >= 2 * USER_BYTES_MAX)
+		return err_set(e, -EAGAIN,
+			       "your waiting jobs take too much memory; kill the whole array");
+	if (!mark_skipped(w, position))
+		return err_sys(e, -ENOMEM, "cannot kill the task");
+	append_change(w, &position, 1);
+	return 0;
 }
 
 void waiting_save_success(uint64_t job)
@@ -279,9 +339,22 @@ static void *or_abort(void *allocated)
 	return allocated;
 }
 
+/* Moves the skipped tasks from the record of the array @w into its bits. */
+static void take_skipped(struct waiting_job *w)
+{
+	Mosix__WaitingJob *m = w->record;
+
+	while (m->n_skipped_tasks)
+		if (!mark_skipped(w, m->skipped_tasks[--m->n_skipped_tasks]))
+			or_abort(NULL);
+	free(steal_ptr(m->skipped_tasks));
+}
+
 static void take_record(const struct mosixd *d, Mosix__QueueRecord *m)
 {
-	struct waiting_job *earlier = waiting_find(m->job ? m->job->job : m->removed);
+	struct waiting_job *earlier = waiting_find(m->job ? m->job->job : m->removed), *w;
+	const uint32_t count = earlier && earlier->array ? earlier->array->count : 0;
+	_cleanup_free_ uint8_t *skipped = count ? steal_ptr(earlier->array->skipped) : NULL;
 	struct queue_user *u;
 
 	if (earlier && m->job && !m->job->has_difference) {
@@ -302,8 +375,12 @@ static void take_record(const struct mosixd *d, Mosix__QueueRecord *m)
 			jobid_str(m->job->job).s);
 	} else if (m->job) {
 		u = or_abort(get_user(m->job->uid));
-		insert(u, or_abort(waiting_job_new(m->job)), m->job);
-		m->job = NULL;
+		w = or_abort(waiting_job_new(m->job));
+		insert(u, w, steal_ptr(m->job));
+		if (w->array && w->array->count == count)
+			set_skipped(w, steal_ptr(skipped));
+		if (w->array)
+			take_skipped(w);
 	}
 }
 
@@ -479,7 +556,7 @@ struct waiting_job *waiting_add_task(const struct waiting_job *w, uint32_t posit
 	m.has_array_job = m.has_task_index = true;
 	m.array_job = w->record->job;
 	m.task_index = task_ranges_index(ranges_of(w->record), position);
-	m.n_task_ranges = m.n_skipped_tasks = m.n_after_any = 0;
+	m.n_task_ranges = m.n_after_any = 0;
 	record = task ? msg_copy(&m.base) : NULL;
 	if (!record)
 		return NULL;

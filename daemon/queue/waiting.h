@@ -24,12 +24,14 @@ struct task_array {
 	Mosix__TaskArray wire; /* borrows from the job's record */
 	uint64_t number;       /* of that job */
 	uint32_t count;        /* of its tasks */
+	uint8_t *skipped;      /* a bit for each task that was killed ahead of its turn; or NULL */
 	struct task_array *prev, *next;
 
 	/* arrays.c owns the rest. */
 	uint32_t *open; /* the positions of the tasks that are jobs, and have not ended */
 	size_t open_count, open_max;
-	bool is_over; /* all tasks have ended */
+	uint32_t skipped_ahead; /* those from the record's next_task on */
+	bool is_over;           /* all tasks have ended */
 };
 
 struct waiting_job {
@@ -83,6 +85,9 @@ struct waiting_job *waiting_add(const Mosix__JobStart *m, uint32_t node,
 int waiting_charge_tasks(uint32_t uid, uint32_t count, struct err *e);
 /* Adds a task of the array @w as a job. Returns NULL if memory runs out. */
 struct waiting_job *waiting_add_task(const struct waiting_job *w, uint32_t position);
+/* Notes for good that a task of the array @w is skipped. Returns 0, or an errno with @e set. */
+int waiting_skip_task(struct waiting_job *w, uint32_t position, struct err *e);
+bool waiting_is_skipped(const struct task_array *a, uint32_t position);
 /* Writes the changes of w->record within a second. */
 void waiting_save(const struct waiting_job *w);
 /* Does that at one stroke for all records from whose `after` the caller removes @job. */

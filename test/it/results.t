@@ -138,3 +138,17 @@ long_names() {
 	says 125 'name exceeds 255 bytes' mosix-run -J "${name}12" true
 }
 step "a name is kept whole or refused" long_names
+
+many_tasks() {
+	local gate id
+	gate=$(slurm sbatch --parsable --wrap "$await_go")
+	id=$(slurm sbatch --parsable -d "afterok:$gate" -a 1-3000 -o /dev/null --wrap 'echo $SLURM_ARRAY_TASK_ID >>ran')
+	slurm scancel "${id}_[2-1500,1502-2999]"
+	crash n1
+	lab sh n1 systemctl restart mosixd
+	shows "${id}_[1,1501,3000]" squeue -ho %i -j "$id"
+	here touch go
+	says 143 '2997 of its 3000 tasks' mosixctl wait "1.$((id / 1000))"
+	assert_eq "$(here sort -n ran | xargs)" '1 1501 3000'
+}
+step "scancel ends thousands of an array's tasks" many_tasks
