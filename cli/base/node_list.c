@@ -19,6 +19,11 @@ struct list {
 	size_t count;
 };
 
+bool node_can_answer(const Mosix__NodeRow *n)
+{
+	return n->self || n->up || (n->state && !strcmp(n->state, "alive"));
+}
+
 const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes)
 {
 	for (size_t i = 0; i < nodes->n_nodes; i++)

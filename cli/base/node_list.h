@@ -22,6 +22,8 @@
 const Mosix__NodeRow *node_find(const Mosix__Reply *nodes, const char *text);
 /* Returns the row of the asking node in @nodes, or NULL if it is missing. */
 const Mosix__NodeRow *node_find_self(const Mosix__Reply *nodes);
+/* True if the node can be asked, even if there is no link to it at the moment. */
+bool node_can_answer(const Mosix__NodeRow *n);
 
 /*
  * Parses a comma-separated list. Each element is a node as node_find() takes it, a range of numbers

@@ -268,6 +268,8 @@ static int run_subcommand(int argc, char **argv)
 	status = ctl_parse_options(&ctl, sub, argc - 1, argv + 1);
 	if (!status)
 		status = sub->run(&ctl);
+	if (!status && ctl.all && geteuid())
+		ctl_warn("--all has no effect: only root can see the jobs of other users");
 	chan_free(ctl.chan);
 	json_decref(ctl.warnings);
 	return status;

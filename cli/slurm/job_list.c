@@ -5,9 +5,10 @@
 #include <pwd.h>
 #include <signal.h>
 #include <strings.h>
-#include <sys/param.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
+#include "cli/base/node_list.h"
 #include "cli/base/task_list.h"
 #include "cli/base/typed_list.h"
 #include "cli/base/waiting_jobs.h"
@@ -162,10 +163,15 @@ static uint32_t count_tasks(const Mosix__JobRow *m)
 					   : 0;
 }
 
-/* The order of the questions follows a job's life, so that no job slips through. */
-static void load_rows(const struct job_filter *f, const struct id_range *ids, size_t id_count)
+/*
+ * Returns false if a home has not answered. The order of the questions follows a job's life, so
+ * that no job slips through.
+ */
+static bool load_rows(const struct job_filter *f, const struct id_range *ids, size_t id_count)
 {
 	const Mosix__Reply *nodes = cluster_nodes();
+	static bool has_warned;
+	bool is_whole = true;
 
 	row_count = 0;
 	for (size_t i = 0; i < nodes->n_nodes; i++) {
@@ -174,18 +180,22 @@ static void load_rows(const struct job_filter *f, const struct id_range *ids, si
 		struct err e;
 		int r;
 
-		if (f->ids ? !names_home(ids, id_count, n->node) : !n->up || n->node >= ID_HOMES)
+		if (f->ids ? !names_home(ids, id_count, n->node) : n->node >= ID_HOMES)
 			continue;
-		r = ask(n->node, q, &e);
+		r = f->ids || node_can_answer(n)
+			    ? ask(n->node, q, &e)
+			    : err_set(&e, -EHOSTUNREACH, "it cannot be reached");
 		q.has_ended = q.ended = true;
 		if (r == 0 && f->ended_since)
 			r = ask(n->node, q, &e);
 		if (r < 0 && (f->ids || n->self))
 			fail("%s", e.text);
-		if (r < 0)
+		if (r < 0 && !has_warned)
 			say("warning: the jobs that were submitted on %s are missing: %s",
 			    cluster_node_name(n->node), e.text);
+		is_whole &= r >= 0;
 	}
+	has_warned |= !is_whole;
 	sort_rows();
 	for (size_t i = 0; i < sorted_count; i++) {
 		const Mosix__JobRow *m = rows[i].m;
@@ -198,6 +208,7 @@ static void load_rows(const struct job_filter *f, const struct id_range *ids, si
 			if (nodes->nodes[k]->node == jobid_home(ids[i].job))
 				ask_statuses(ids[i].job, ids[i].job);
 	sort_rows();
+	return is_whole;
 }
 
 static enum slurm_state state_of(const Mosix__JobRow *m)
@@ -295,6 +306,8 @@ static void parse_users(struct choice *c, const char *list)
 
 		if (uid < 0)
 			fail("there is no user '%s'", word);
+		if (geteuid() && uid != geteuid())
+			fail("only root can see the jobs of %s", word);
 		c->uids[c->uid_count++] = (uint32_t)uid;
 	}
 }
@@ -374,7 +387,7 @@ struct job_list job_list_load(const struct job_filter *f)
 		parse_users(&c, f->users);
 	if (f->nodes)
 		c.nodes = cluster_find_nodes(f->nodes, &c.node_count);
-	load_rows(f, c.ids, c.id_count);
+	c.list.is_whole = load_rows(f, c.ids, c.id_count);
 	for (size_t i = 0; i < row_count; i++) {
 		const Mosix__JobRow *m = rows[i].m;
 		const Mosix__QueueOptions *q = m->queue;
@@ -394,6 +407,11 @@ struct job_list job_list_load(const struct job_filter *f)
 	if (c.list.jobs)
 		keep(c.list.jobs);
 	return c.list;
+}
+
+int job_list_exit_status(const struct job_list *list)
+{
+	return list->count || list->is_whole ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 static bool is_waiting_task(const struct slurm_job *j)

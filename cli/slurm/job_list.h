@@ -34,6 +34,7 @@ struct slurm_job {
 struct job_list {
 	struct slurm_job *jobs;
 	size_t count;
+	bool is_whole; /* all homes have answered */
 };
 
 /* The texts are lists as users type them. NULL allows all. */
@@ -53,9 +54,13 @@ struct id_range {
 struct id_range *id_ranges_parse(const char *list, size_t *ret_count);
 const char *state_name(enum slurm_state state, bool is_short);
 
-/* Asks the homes of the IDs, or else all nodes that are up. The jobs come in the order of their
- * IDs. */
+/* Asks the homes of the IDs, or else all nodes. The jobs come in the order of their IDs. */
 struct job_list job_list_load(const struct job_filter *filter);
+/*
+ * An empty list says that nothing is left, so it fails unless it is whole. Any other list succeeds,
+ * or one dead node would stop every client that polls for its jobs on another.
+ */
+int job_list_exit_status(const struct job_list *list);
 /* Makes one entry of the waiting tasks of each array. */
 void job_list_join_tasks(struct job_list *list);
 /* Returns the nodes of a job, with a 0 behind them. */

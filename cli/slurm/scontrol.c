@@ -82,6 +82,7 @@ static void show(const char *what, const char *which, bool in_one_line)
 		job_list_join_tasks(&list);
 		for (size_t i = 0; i < list.count; i++)
 			show_job(&list.jobs[i], in_one_line);
+		exit(job_list_exit_status(&list));
 	} else if (!strcasecmp(what, "hostnames") || !strcasecmp(what, "hostname")) {
 		which = which ? which : getenv("SLURM_JOB_NODELIST");
 		if (!which)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "cli/base/node_list.h"
 #include "cli/slurm/command.h"
 #include "cli/slurm/fields.h"
 #include "common/array.h"
@@ -22,10 +23,10 @@ static const struct slurm_option options[] = {
 	[SUMMARIZE] = {"summarize", 's', OPTION_FLAG, NULL},
 };
 
-enum node_state { IDLE, MIXED, ALLOCATED, DRAINED, DOWN };
+enum node_state { IDLE, MIXED, ALLOCATED, DRAINING, DRAINED, DOWN };
 static const char *const state_names[][2] = {
-	{"idle", "idle"},     {"mix", "mixed"}, {"alloc", "allocated"},
-	{"drain", "drained"}, {"down", "down"},
+	{"idle", "idle"},     {"mix", "mixed"},     {"alloc", "allocated"},
+	{"drng", "draining"}, {"drain", "drained"}, {"down", "down"},
 };
 
 /* One node, and the sums of its line. */
@@ -36,37 +37,38 @@ struct line {
 	uint32_t nodes[3], cpus[3]; /* allocated, idle and other */
 };
 
-static uint32_t count_held_cpus(const Mosix__NodeRow *row)
+/* Returns NULL if the node does not answer. */
+static const Mosix__Holdings *ask_holdings(const Mosix__NodeRow *row)
 {
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_USAGE);
 	Mosix__UsageQuery query = MOSIX__USAGE_QUERY__INIT;
 	const Mosix__Reply *m;
-	uint64_t millicpus = 0;
 
 	query.has_now = query.now = true;
 	q.usage = &query;
 	q.node = text_of("%u", row->node);
-	if (!row->up || daemon_ask(&q, &m, NULL) < 0 || !m->holdings)
-		return 0;
-	for (size_t i = 0; i < m->holdings->n_users; i++)
-		millicpus += m->holdings->users[i]->millicpus;
-	return (uint32_t)MIN((millicpus + 500) / 1000, cluster_node_cpus(row));
+	return node_can_answer(row) && daemon_ask(&q, &m, NULL) == 0 ? m->holdings : NULL;
 }
 
 static struct line describe(const Mosix__NodeRow *row)
 {
-	const uint32_t held = count_held_cpus(row), cpus = cluster_node_cpus(row);
+	const Mosix__Holdings *h = ask_holdings(row);
+	const uint32_t cpus = cluster_node_cpus(row);
 	struct line l = {.row = row, .names = text_of("%s", cluster_node_name(row->node))};
+	uint64_t millicpus = 0;
 
-	if (!row->up || !row->load)
+	for (size_t i = 0; h && i < h->n_users; i++)
+		millicpus += h->users[i]->millicpus;
+	l.cpus[0] = (uint32_t)MIN((millicpus + 500) / 1000, cpus);
+	if (!h || !row->load)
 		l.state = DOWN;
+	/* A drained node may be switched off, which the jobs of that home would notice too. */
 	else if (row->load->flags & NODE_DRAINING)
-		l.state = DRAINED;
-	else if (held)
-		l.state = held < cpus ? MIXED : ALLOCATED;
-	l.cpus[0] = held;
-	l.cpus[l.state < DRAINED ? 1 : 2] = cpus - held;
-	l.nodes[l.state < DRAINED ? !held : 2] = 1;
+		l.state = h->n_users || row->load->jobs ? DRAINING : DRAINED;
+	else if (h->n_users)
+		l.state = l.cpus[0] < cpus ? MIXED : ALLOCATED;
+	l.cpus[l.state < DRAINING ? 1 : 2] = cpus - l.cpus[0];
+	l.nodes[l.state < DRAINING ? l.state == IDLE : 2] = 1;
 	return l;
 }
 
@@ -147,7 +149,8 @@ static const char *make_key(const char *format, const struct line *l)
 static bool has_state(const char *list, enum node_state state)
 {
 	list = text_of(",%s,", list);
-	return strcasestr(list, text_of(",%s,", state_names[state][0])) ||
+	return (state == DRAINING && strcasestr(list, ",drain,")) ||
+	       strcasestr(list, text_of(",%s,", state_names[state][0])) ||
 	       strcasestr(list, text_of(",%s,", state_names[state][1]));
 }
 

@@ -82,5 +82,5 @@ int squeue_main(int argc, char **argv)
 		format_print(format, cell, NULL);
 	for (size_t i = 0; i < list.count; i++)
 		format_print(format, cell, &list.jobs[i]);
-	return EXIT_SUCCESS;
+	return job_list_exit_status(&list);
 }

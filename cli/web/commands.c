@@ -18,7 +18,6 @@
 
 #define ERRORS_MAX 8192
 
-/* --all has an effect only for root. */
 static const struct web_command commands[] = {
 	{"nodes", {"nodes", "--json"}, {NULL}},
 	{"history", {"nodes", "--json", "--history"}, {NULL}},
@@ -73,7 +72,8 @@ int web_command_run(const char *mosixctl, const struct web_command *c,
 	if (out < 0 || err < 0)
 		return -errno;
 	for (size_t i = 0; i < WEB_OPTIONS_MAX && c->options[i]; i++)
-		argv[count++] = c->options[i];
+		if (!geteuid() || strcmp(c->options[i], "--all") != 0)
+			argv[count++] = c->options[i];
 	argv[count++] = "--";
 	for (size_t i = 0; i < WEB_OPERANDS_MAX && c->operands[i]; i++)
 		argv[count++] = values[i];

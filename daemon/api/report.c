@@ -438,7 +438,12 @@ void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool t
 		request_fail(d, who, ENOMEM, "Out of memory");
 		return;
 	}
+	for (const struct job *j = jobs_first(d); j && !all; j = j->hh.next)
+		m.hides_jobs |= j->spec->uid != who->uid && !job_has_result(j);
+	for (const struct copy *c = copies_first(d); c && !all; c = c->hh.next)
+		m.hides_jobs |= c->uid != who->uid && copy_holds_room(c);
 	queue_announce(d, who, all, &m);
+	m.has_hides_jobs = m.hides_jobs;
 	m.n_jobs = rs.count;
 	m.jobs = list;
 	request_answer_jobs(d, who, &m, from);

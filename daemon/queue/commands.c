@@ -94,6 +94,7 @@ void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_
 void queue_announce(struct mosixd *d, const struct requester *who, bool all, Mosix__Reply *m)
 {
 	m->waiting_jobs = all ? waiting_count() : waiting_count_user(who->uid);
+	m->hides_jobs |= m->waiting_jobs < waiting_count();
 	for (const struct job *j = jobs_first(d); j && m->waiting_jobs; j = j->hh.next)
 		if ((all || j->spec->uid == who->uid) && !j->end.returns && waiting_find(j->id) &&
 		    !j->spec->queue->array_job)

@@ -127,6 +127,32 @@ failed_lines() {
 }
 step "mosix-batch --detach --state runs failed lines again, and no others" failed_lines
 
+draining() {
+	local job
+	job=$(here mosix-run -d -L -n n2 sleep 1000)
+	shows mixed sinfo -hn n2 -o %T
+	on_exit 'lab sh n2 mosixctl undrain -q n2'
+	fails lab sh n2 mosixctl drain -W n2
+	wait_for 10 shows draining sinfo -hn n2 -t drain -o %T
+	here mosixctl kill "$job"
+	wait_for 10 shows drained sinfo -hn n2 -o %T
+	lab sh n2 mosixctl undrain -q n2
+}
+step "sinfo calls a node drained only when no job is left" draining
+
+hidden() {
+	local id
+	user=bob slurm mosixctl ps --all
+	id=$(slurm sbatch --parsable --wrap 'sleep 1000')
+	for command in 'mosixctl ps --all' 'mosixctl ps --all --cluster' 'mosixctl ps --all --ended' \
+		'squeue -u alice' 'sacct -u alice' 'scancel -u alice'; do
+		# shellcheck disable=SC2086
+		user=bob says 1 'only root can see' $command
+	done
+	user=bob says 1 "you have no job $id" scancel "$id"
+}
+step "a list that the user may not see fails" hidden
+
 long_names() {
 	local name one two
 	name=$(printf %0254d 0)
@@ -152,3 +178,16 @@ many_tasks() {
 	assert_eq "$(here sort -n ran | xargs)" '1 1501 3000'
 }
 step "scancel ends thousands of an array's tasks" many_tasks
+
+home_is_down() {
+	on_exit 'lab sh n2 systemctl start mosixd'
+	home=n2 slurm sbatch -w n2 --wrap 'sleep 1000'
+	lab sh n2 systemctl stop mosixd
+	wait_for 60 shows down sinfo -hn n2 -o %T
+	for command in squeue 'sacct -s R' 'scancel --me' 'mosixctl ps --cluster' 'mosixctl moves'; do
+		# shellcheck disable=SC2086
+		says 1 'n2 are missing' $command
+	done
+	lab sh n2 systemctl start mosixd
+}
+step "a list fails if it is empty because a home is down" home_is_down

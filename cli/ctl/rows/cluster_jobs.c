@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cli/base/daemon_client.h"
+#include "cli/base/node_list.h"
 #include "cli/base/waiting_jobs.h"
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/output.h"
@@ -17,11 +18,6 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
-
-bool ctl_can_answer(const Mosix__NodeRow *n)
-{
-	return n->self || n->up || (n->state && !strcmp(n->state, "alive"));
-}
 
 struct job_query {
 	struct ctl *ctl;
@@ -87,6 +83,14 @@ void ctl_note_missing(json_t *missing, const Mosix__NodeRow *n, const char *why)
 	json_array_append_new(missing, o);
 }
 
+int ctl_list_status(const struct ctl *ctl, const Mosix__Reply *ps, const json_t *missing)
+{
+	if (!ctl->all || ctl->user || ctl->argc || !ps->hides_jobs)
+		return json_array_size(missing) ? CTL_FAILED : CTL_OK;
+	ctl_warn("the jobs of other users are missing: only root can see them");
+	return CTL_FAILED;
+}
+
 /* Adds the jobs of one node. If the node does not answer, notes it as missing and returns 0. */
 static int ask_node(struct job_query *x, const Mosix__NodeRow *n, struct err *e)
 {
@@ -106,6 +110,7 @@ static int ask_node(struct job_query *x, const Mosix__NodeRow *n, struct err *e)
 	}
 	x->answered[x->answered_count++] = n->node;
 	x->jobs.waiting_jobs += m->waiting_jobs;
+	x->jobs.hides_jobs |= m->hides_jobs;
 	r = take_rows(x, &x->jobs, m, is_at_home, n->node);
 	if (r == 0)
 		r = take_rows(x, &x->guests, m, is_any, n->node);
@@ -120,8 +125,10 @@ static int ask_all(struct job_query *x, const Mosix__Reply *nodes, struct err *e
 	if (!x->answered)
 		return err_sys(e, -ENOMEM, "cannot list the jobs");
 	for (size_t i = 0; i < nodes->n_nodes && r == 0; i++)
-		if (ctl_can_answer(nodes->nodes[i]))
+		if (node_can_answer(nodes->nodes[i]))
 			r = ask_node(x, nodes->nodes[i], e);
+		else
+			ctl_note_missing(x->missing, nodes->nodes[i], "it cannot be reached");
 	/* Detached jobs outlive their home, so add the guests whose home did not reply. */
 	if (r == 0 && take_rows(x, &x->jobs, &x->guests, is_unknown, 0) < 0)
 		r = err_sys(e, -ENOMEM, "cannot list the jobs");

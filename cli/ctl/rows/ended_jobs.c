@@ -189,5 +189,5 @@ int ctl_ps_ended(struct ctl *ctl)
 	if (m->n_jobs)
 		qsort(m->jobs, m->n_jobs, sizeof(Mosix__JobRow *), compare_ends);
 	r = ctl->json ? print_json(m, missing) : print_ended_jobs(m, nodes, ctl->wide);
-	return r || !json_array_size(missing) ? r : CTL_FAILED;
+	return r ? r : ctl_list_status(ctl, m, missing);
 }

@@ -116,7 +116,7 @@ static unsigned int ask_nodes_to_forget(struct setup *s, const Mosix__Reply *nod
 	for (size_t i = 0; i < nodes->n_nodes; i++) {
 		Mosix__Reply *m = NULL;
 
-		if (!ctl_can_answer(nodes->nodes[i]) || nodes->nodes[i]->node == number)
+		if (!node_can_answer(nodes->nodes[i]) || nodes->nodes[i]->node == number)
 			continue;
 		snprintf(name, sizeof(name), "%u", nodes->nodes[i]->node);
 		if (client_ask(s->ctl->chan, &q, NULL, NULL, &m, e) == 0)
@@ -146,7 +146,7 @@ static int forget_dead_node(struct setup *s, const char *text)
 	row = node_find(nodes, text);
 	if (!row)
 		return ctl_error("there is no node %s", text);
-	if (ctl_can_answer(row))
+	if (node_can_answer(row))
 		return ctl_error("%s is alive: run 'mosixctl leave' there", text);
 	kept = ask_nodes_to_forget(s, nodes, row->node, &why);
 	if (!kept)

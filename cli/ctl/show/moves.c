@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "cli/base/human.h"
+#include "cli/base/node_list.h"
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/output.h"
 #include "cli/ctl/core/requests.h"
@@ -58,9 +59,13 @@ static int ask_homes(struct ctl *ctl, Mosix__Request q, Mosix__Reply *all, json_
 		struct err e;
 		int r;
 
-		if (q.job ? n->node != jobid_home(q.job) : !ctl_can_answer(n))
+		if (q.job && n->node != jobid_home(q.job))
 			continue;
 		has_home = true;
+		if (!node_can_answer(n)) {
+			ctl_note_missing(missing, n, "it cannot be reached");
+			continue;
+		}
 		snprintf(number, sizeof(number), "%u", n->node);
 		r = client_ask(ctl->chan, &q, NULL, NULL, &m, &e);
 		if (r == -ECONNRESET)

@@ -393,7 +393,7 @@ static int list_jobs(struct ctl *ctl, const struct job_fields *f, json_t *missin
 		job_rows_sort(m->jobs, m->n_jobs, ctl->sort, &e);
 	job_tree_arrange(m->jobs, m->n_jobs);
 	r = ctl->json ? jobs_json_print(m, missing, ctl->queued) : print_jobs(ctl, f, m);
-	return r || !json_array_size(missing) ? r : CTL_FAILED;
+	return r ? r : ctl_list_status(ctl, m, missing);
 }
 
 int ctl_ps(struct ctl *ctl)

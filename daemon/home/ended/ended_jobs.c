@@ -354,6 +354,7 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, 
 		m.n_jobs++;
 	}
 	m.jobs = list;
+	m.has_hides_jobs = m.hides_jobs = m.n_jobs < max;
 	request_answer_jobs(d, who, &m, from);
 }
 

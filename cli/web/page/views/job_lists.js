@@ -3,7 +3,7 @@
 
 /** @import {Job} from '../types.js' */
 import {control, kill, setPriority} from '../actions.js';
-import {feeds, jobs, jobsOn, nodes, startedJobs, unlistedCount} from '../cluster.js';
+import {feeds, jobs, jobsOn, startedJobs, unlistedCount} from '../cluster.js';
 import {h} from '../dom.js';
 import {count} from '../format.js';
 import {ENDED_FIELDS, JOB_FIELDS} from './fields.js';
@@ -27,19 +27,12 @@ const queued = new JobTable(JOB_FIELDS,
 	columns('job,name,state,priority', 'why,user,cpus,declared,submitted,after,command'), '-priority', actions);
 const ended = new JobTable(ENDED_FIELDS, columns('job,name,state,ended', 'user,node,ran,peak,cpu,moves,command'), '-ended');
 
-function deadHomesBanner() {
-	const dead = nodes().filter(node => node.state === 'dead').length;
-
-	return dead > 0 && banner('warn', `The cluster has ${count(dead, 'dead node')}.`, 'Jobs that were started there are missing.');
-}
-
 /** @param {string} filter */
 export const jobsView = filter => started.draw(feeds.jobs.read() && startedJobs(jobs()), filter,
 	['No job runs. Start one with ', h('code', {}, 'mosix-run ./job')]);
 
 /** @param {string} filter */
 export const queueView = filter => [
-	deadHomesBanner(),
 	...queued.draw(feeds.jobs.read() && jobsOn(0), filter,
 		['No job waits. Queue one with ', h('code', {}, 'mosix-run -q -d ./job')]),
 	unlistedCount() > 0 &&
@@ -49,7 +42,6 @@ export const queueView = filter => [
 /** @param {string} filter */
 export const endedView = filter => [
 	feedBanner('ended jobs', feeds.ended),
-	deadHomesBanner(),
 	...ended.draw(feeds.ended.read()?.jobs, filter,
 		['Jobs of ', h('code', {}, 'mosix-run -d'), ' stay here for a week after their end.']),
 ];
