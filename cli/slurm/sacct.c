@@ -2,6 +2,7 @@
 /* sacct: lists the jobs of the queue, with those that have ended. Steps have no lines. */
 #include <stdio.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "cli/base/moment.h"
 #include "cli/base/typed_list.h"
@@ -137,11 +138,15 @@ int sacct_main(int argc, char **argv)
 	if (v[ENDTIME])
 		filter.submitted_until = read_moment(v[ENDTIME]);
 	list = job_list_load(&filter);
+	if (v[ALLUSERS] && geteuid() && !v[JOBS]) {
+		say("warning: only root can see the jobs of other users");
+		list.is_whole = false;
+	}
 	if (!v[ARRAY])
 		job_list_join_tasks(&list);
 	if (!v[NOHEADER])
 		print_line(columns, NULL, v);
 	for (size_t i = 0; i < list.count; i++)
 		print_line(columns, &list.jobs[i], v);
-	return EXIT_SUCCESS;
+	return job_list_exit_status(&list);
 }

@@ -90,10 +90,12 @@ static bool cancel_waiting(Mosix__Request q, const struct job_list *list, const 
 	return ok;
 }
 
-static void warn_of_unknown(const char *ids, const struct job_list *list)
+/* Such a job may be another user's, and go on. */
+static bool knows_all(const char *ids, const struct job_list *list)
 {
 	size_t count;
 	const struct id_range *ranges = id_ranges_parse(ids, &count);
+	bool ok = true;
 
 	for (const struct id_range *r = ranges; r < ranges + count; r++) {
 		size_t i = 0;
@@ -102,8 +104,10 @@ static void warn_of_unknown(const char *ids, const struct job_list *list)
 		       r->job != list->jobs[i].array)
 			i++;
 		if (i == list->count)
-			say("warning: there is no such job %llu", id_of_job(r->job));
+			say("error: you have no job %llu", id_of_job(r->job));
+		ok &= i < list->count;
 	}
+	return ok;
 }
 
 int scancel_main(int argc, char **argv)
@@ -130,15 +134,15 @@ int scancel_main(int argc, char **argv)
 	filter.ended_since = !has_filter;
 	list = job_list_load(&filter);
 	if (!has_filter && !v[QUIET])
-		warn_of_unknown(ids, &list);
+		ok = knows_all(ids, &list);
 	/* In Slurm, only a job that runs can get a signal. */
 	if (q.has_grace || q.signal == SIGKILL)
-		ok = cancel_waiting(q, &list, filter.ids);
+		ok &= cancel_waiting(q, &list, filter.ids);
 	/* Tasks may have started since the list was made. */
 	if (!filter.states && (q.has_grace || q.signal == SIGKILL))
 		list = job_list_load(&filter);
 	for (size_t i = 0; i < list.count; i++)
 		if (list.jobs[i].state != STATE_PENDING && list.jobs[i].state < STATE_COMPLETED)
 			ok &= send_to(&q, list.jobs[i].job);
-	return ok ? EXIT_SUCCESS : EXIT_FAILURE;
+	return ok && list.is_whole ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,6 +5,7 @@
 
 #include "cli/base/human.h"
 #include "cli/base/moment.h"
+#include "cli/base/node_list.h"
 #include "cli/base/table.h"
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/output.h"
@@ -166,7 +167,7 @@ int ctl_ask_usage(struct ctl *ctl, Mosix__UsageQuery *query, const Mosix__NodeRo
 	struct err e;
 	int r;
 
-	if (!ctl_can_answer(n)) {
+	if (!node_can_answer(n)) {
 		ctl_note_missing(missing, n, "it cannot be reached");
 		return 0;
 	}

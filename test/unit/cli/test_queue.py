@@ -179,7 +179,10 @@ def batch_refused():
     assert len(out.split()) == 256 and err == (
         "mosix-batch: queued lines: 1-4,6-257\nmosix-batch: lines that are not queued: 5,258-300\n"
         "mosix-batch: cannot queue line 5: Full\n"), err
-    left = Command(BATCH, "--detach", "--dry-run", "--state", "state", "lines").ends(0)[0]
+    c = Command(BATCH, "--detach", "--dry-run", "--state", "state", "lines")
+    c.answer("OP_PS", jobs=[row(int(job[2:])) for job in out.split()])
+    c.answer("OP_PS")
+    left = c.ends(0)[0]
     assert [int(line.split()[0]) for line in left.splitlines()] == [5, *range(258, 301)], left
 
 
@@ -305,12 +308,12 @@ def lost_input():
 
 
 def wait_for_unknown_name():
-    for name, warns in ("typo", True), ("a", False):
+    for name, status in ("typo", 127), ("a", 0):
         c = Command(CTL, "wait", "--name", name)
         c.answer_nodes()
         c.answer("OP_PS")
         assert c.answer("OP_PS", jobs=[row(1, "done")])["ended"]
-        assert ("no job of this node matches" in c.ends(0)[1]) == warns, name
+        assert ("no job of this node matches" in c.ends(status)[1]) == bool(status), name
 
 
 def answer_pages(c):
@@ -339,7 +342,7 @@ def chosen_jobs():
         for seq in jobs:
             request = c.answer(op, error=3 if seq == jobs[-1] else 0, jobs=[row(seq, status=256)])
             assert request["job"] == HOME + seq and request.get("priority") == (-5 if "-5" in line else None), request
-        c.ends(0 if jobs else 1)
+        c.ends(125 if op == "OP_WAIT" else 0 if jobs else 1)
 
 
 def fields():
