@@ -136,8 +136,9 @@ are refused, and four options change:
 - *--output* writes both standard output and standard error to _DIR_/_NUMBER_*.out*. Without it,
   they go to mosix-_JOB_.out.
 - *--retry* also restarts a line that fails, 100 times at most.
-- *--state* records a line when it is queued, however it ends. The same command then queues only
-  the lines that are new or were left over.
+- *--state* records the job of each queued line. The same command then queues only the lines that
+  are new, were left over or have failed. It must learn a job's result within a week of its end;
+  after that it refuses to guess, and says how to edit _FILE_.
 - *--json* prints the counts *lines*, *queued* and *skipped*, an array *jobs* of objects with *line*
   and *job*, and an array *unconfirmed* of line numbers.
 

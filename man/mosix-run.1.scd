@@ -95,7 +95,7 @@ Options end at _PROGRAM_.
 	Set the class of the job, from 0 to 7 (default 0). A node may refuse guests of some classes.
 
 *-J*, *--name* _NAME_
-	Name the job for *mosixctl*. The default is the program's name.
+	Name the job for *mosixctl*, in at most 255 bytes. The default is the program's name.
 
 *-d*, *--detach*
 	Print the job's number as soon as it runs, and exit. The job continues with _/dev/null_ as
@@ -331,6 +331,9 @@ has the status with *--replicas*. These statuses are its own:
 :  no daemon runs on this node, or _PROGRAM_ cannot be executed
 |  *127*
 :  _PROGRAM_ was not found
+
+For *--after*, *--on-end* and *mosixctl wait*, a job has succeeded only when its *mosix-run* has written
+all output. If *mosix-run* dies before that, the job is lost.
 
 # THE QUEUE
 

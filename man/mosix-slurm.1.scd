@@ -99,21 +99,27 @@ warns that it starts singletons.
 
 # SQUEUE AND SACCT
 
-You see your own jobs of the queue, from all nodes that are up; root sees everybody's. A parked or frozen
-job is SUSPENDED. *squeue --states* knows a job for five minutes after its end.
+You see your own jobs of the queue; root sees everybody's. A parked or frozen job is SUSPENDED.
+*squeue --states* knows a job for five minutes after its end.
 
-*sacct* has no lines for steps, and none for an ended job of *srun*. It lists the last 1,000 jobs that you
-have submitted on each node, for a week. Of older jobs in that week, *--jobs* still finds the state. An
-ended job has no Timelimit, ReqMem or WorkDir.
+If a node is down, the commands say that the jobs submitted there are missing. They then exit with 1 if
+the list is empty.
+
+*sacct* has no lines for steps. It lists your last 1,000 successes and 1,000 failures of each node, for a
+week. Of older jobs in that week, and of ended jobs of *srun*, only *--jobs* finds the state. An ended job
+has no Timelimit, ReqMem or WorkDir.
 
 *squeue --format* has the letters *aAbCDeFijkKlLmMNPqrRStTuUVZ*. *sacct --format* has Account, AllocCPUS,
 Cluster, Comment, Elapsed, ElapsedRaw, End, ExitCode, JobID, JobIDRaw, JobName, MaxRSS, NCPUS, NNodes,
 NodeList, Partition, QOS, Reason, ReqCPUS, ReqMem, Start, State, Submit, Timelimit, TotalCPU, UID, User
-and WorkDir. Names are cut at 63 bytes.
+and WorkDir. A name has at most 255 bytes.
 
 # SCANCEL, SINFO AND SCONTROL
 
-*scancel --signal* reaches only the script, so it needs *--batch*, except for SIGKILL.
+*scancel --signal* reaches only the script, so it needs *--batch*, except for SIGKILL. *scancel* fails
+if a node whose jobs it looks for is down, and without *--quiet* if you have no job with one of the IDs.
+
+*sinfo* calls a closed node _draining_ until no job runs there or has its home there, and then _drained_.
 
 *sinfo --format* has the letters *acCDefFGlmnNPRtT*.
 

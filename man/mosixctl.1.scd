@@ -20,8 +20,7 @@ address.
 
 Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. They then act on
 your jobs of this home that match all these options when the command begins. If none matches, they
-fail, except for *wait*, which warns if no ended job has that name either. The same options
-filter the list of *ps*.
+fail; *wait* has its own rules. The same options filter the list of *ps*.
 
 # COMMANDS
 
@@ -200,11 +199,15 @@ filter the list of *ps*.
 	as _text_, and _skipped_bytes_.
 
 *wait* [*-jq*] _PID_|_JOB_...
-	Wait for the jobs to end, even across a restart of *mosixd*, and exit with the status of the
-	last one. That is 128 plus the signal number if a signal killed the job, 124 if it reached
-	its time limit, 125 if it was lost or its result is unknown, 127 if there is no such job,
-	and 3 if no daemon runs on this node. If options choose the jobs, the status is 0 however
-	they end. The result of a detached job stays available for a week.
+	Wait for the jobs to end, even across a restart of *mosixd*. Exit with 0 if all have succeeded,
+	and otherwise with the status of the last one that has not. That is 128 plus the signal number
+	if a signal killed the job, 124 if it reached its time limit, 125 if it was lost or its result
+	is unknown, 127 if there is no such job, and 3 if no daemon runs on this node. The result of a
+	detached job, or of a job of the queue, stays available for a week.
+
+	*--name* without *--waiting* also covers the jobs that *ps --ended* lists, so give each run a
+	name of its own. If no job has the name, the status is 127. The other options choose only jobs
+	that have not ended.
 
 	*wait* also prints the _notices_ of a detached job: the warnings that *mosix-run*(1) would
 	have printed had it stayed, for the job or for its children. *explain* lists them too, and
@@ -377,10 +380,11 @@ COMMANDS shows which command takes which option.
 	Print results and errors as JSON.
 
 *-a*, *--all*
-	Include the jobs of all users (root only).
+	Include the jobs of all users. Only root can see them: for others, *ps* exits with 1 if it has
+	to leave some out.
 
 *-c*, *--cluster*
-	List the jobs of all nodes. If one does not answer, list the others and exit with 1.
+	List the jobs of all nodes. If one is down or does not answer, list the others and exit with 1.
 
 *-t*, *--tree*
 	List child jobs below their parent. In a sorted list, a family takes the place of the member
@@ -574,7 +578,7 @@ _node_, _uid_, _user_, _jobs_, _cpus_, _gpus_ and _memory_bytes_.
 :  numbers of the home, the current node and the node where the job started
 |  *state*
 :  waiting or parked (_node_ is then 0), starting, running, stopped, frozen, moving, killed,
-   unreachable (the job's node is not linked),
+   unreachable (the job's node is not linked), ending (its *mosix-run* still writes output),
    or ended (a guest has ended, but its home does not know yet)
 |  *cpu_usec*, *rss_bytes*, *processes*
 :  total CPU time, current memory, number of processes
@@ -635,8 +639,9 @@ have _node_, _name_ and _text_ (the reason). With *--max-waiting*, _waiting_ cou
 |  *ended*
 :  when the job ended
 
-A home keeps all of these fields for each user's last 1,000 jobs. For the last 200,000, *wait* still
-knows the user, the node, and when and how the job ended; the other fields are 0 or empty.
+A home keeps all of these fields for each user's last 1,000 successes and 1,000 failures. For the last
+200,000 jobs, *wait* still knows the user, the node, and when and how the job ended; the other fields
+are 0 or empty.
 
 *wait* adds _ok_, which is true if the result is known, even if the job failed or was lost, and
 _text_. For an unknown result, _text_ gives the reason, and the only other fields are _job_ (as
