@@ -207,6 +207,9 @@ _/var/lib/mosix/parked/_
 	The images of this node's parked jobs. It must lie on a disk, and the nodes that run those jobs
 	must be allowed to write it (*mosix-exports*(5)). The daemon removes the images itself.
 
+_/var/lib/mosix/reserve/_
+	32 MiB that let other jobs start when a scratch folder has filled the same disk.
+
 _/var/spool/mosix/mosix-scratch/_
 	The folders of jobs with *mosix-run --scratch*, which the daemon deletes when the jobs have
 	ended. Only the users' quotas limit them, so consider mounting another disk at
