@@ -3,10 +3,7 @@
 #ifndef MOSIX_CLI_CTL_ROWS_CLUSTER_JOBS_H
 #define MOSIX_CLI_CTL_ROWS_CLUSTER_JOBS_H
 
-#include "cli/base/node_list.h"
 #include "cli/ctl/core/ctl.h"
-
-#define ctl_can_answer node_can_answer
 
 /* Prints that the jobs of @n are missing, and adds it to the JSON array @missing. */
 void ctl_note_missing(json_t *missing, const Mosix__NodeRow *n, const char *why);
