@@ -291,7 +291,7 @@ own_jobs_only() {
 	id=$(job_id mine)
 	pid=$(job_field mine pid)
 	lab sh -u bob n1 mosixctl ps --json | fails grep -q '"mine"'
-	lab sh -u bob n1 mosixctl ps --all --json | fails grep -q '"mine"'
+	assert_status 1 lab sh -u bob n1 mosixctl ps --all --json | fails grep -q '"mine"'
 	fails lab sh -u bob n1 mosixctl kill "$id" 2>&1 | grep -q "no job"
 	fails lab sh -u bob n1 mosixctl kill "$pid" 2>&1 | grep -q "belongs to no job"
 	fails lab sh -u bob n1 mosixctl explain "$id"

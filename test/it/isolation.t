@@ -56,7 +56,7 @@ no_requests() {
 			}
 		done
 		lab sh -u bob $n mosixctl ps >"$test_tmp/ps"
-		lab sh -u bob $n mosixctl ps --all --json >>"$test_tmp/ps"
+		lab sh -u bob $n mosixctl ps --all --json >>"$test_tmp/ps" || [ $? = 1 ]
 		fails grep -wE "victim|$victim" "$test_tmp/ps"
 	done
 	unharmed

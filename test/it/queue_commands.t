@@ -28,11 +28,11 @@ detached_batch() {
 		echo try; ! mkdir failed 2>/dev/null
 		exit 3
 	EOF
-	alice "mosix-batch --detach -o out --retry 1 --state state $name >numbers; mosixctl wait --name $name"
+	assert_status 3 alice "mosix-batch --detach -o out --retry 1 --state state $name >numbers; mosixctl wait --name $name"
 	assert_eq "$(alice 'cat out/{1,3}.out | xargs')" "one two try try"
 	assert_eq "$(alice 'for job in $(<numbers); do mosixctl wait $job && echo 0 || echo $?; done | xargs')" "0 0 3"
 	assert_eq "$(listed --ended --name "$name" | wc -l)" 3
-	assert_eq "$(alice "echo echo new >>$name; job=\$(mosix-batch --detach --state state $name)"'
+	assert_eq "$(alice "sed -i 's/exit 3/echo new/' $name; job=\$(mosix-batch --detach --state state $name)"'
 		mosixctl wait $job; cat mosix-$job.out')" new
 }
 try "mosix-batch --detach runs each line once, retries, and later queues only new lines" detached_batch
