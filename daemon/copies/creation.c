@@ -276,7 +276,7 @@ static int take_guest(struct copy *c, const Mosix__JobSpec *spec, struct err *e)
 				       "The exports of %s restrict the job's home, so it gets no "
 				       "scratch folder there",
 				       node_title(c->d, c->d->config.self));
-		r = scratch_create(c, spec, scratch, e);
+		r = scratch_assign(c, scratch, e);
 		if (r < 0)
 			return r;
 		trees.scratch = scratch;

@@ -1,23 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The folders of jobs with mosix-run --scratch, on this node's disk. A copy's folder is its user's,
- * but lies in one that only root may enter, so that only the job's mount leads there.
+ * Names the scratch folders of copies (job/container/scratch_folder.h), without touching their
+ * disk. A copy's guest creates the folder, and mosix-scratch deletes it.
+ *
+ * A folder is in use while a link in SCRATCH_MARKS, named after the copy, has the folder's name as
+ * its text. No name is used twice, so a late deletion cannot hit a new folder.
  */
 #ifndef MOSIX_DAEMON_COPIES_SCRATCH_H
 #define MOSIX_DAEMON_COPIES_SCRATCH_H
 
+#include "common/config/settings.h"
 #include "common/err.h"
-
-struct copy;
-struct mosixd;
-struct Mosix__JobSpec;
 
 #define SCRATCH_MARKS CONF_RUN "/scratch-marks"
 #define SCRATCH_PATH_MAX 128
 
-/* Creates an empty folder for @c, and writes its path to @ret. */
-int scratch_create(struct copy *c, const struct Mosix__JobSpec *spec, char ret[SCRATCH_PATH_MAX],
-		   struct err *e);
+struct copy;
+struct mosixd;
+
+/* Chooses a folder for @c, and writes its path to @ret. */
+int scratch_assign(struct copy *c, char ret[SCRATCH_PATH_MAX], struct err *e);
 /* Has the folder of @c deleted in the background, if it has one. */
 void scratch_discard(struct copy *c);
 /* Gives an earlier daemon's folders to their copies, or deletes them. It needs all copies. */

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * main() of mosix-scratch, which deletes the scratch folders that have no mark (scratch.h). It
- * moves them into SCRATCH_GONE, and has find(1) empty that. find follows no link, and copes with trees of
- * any depth.
+ * moves them into SCRATCH_GONE, and has find(1) empty that. find follows no link, and copes with
+ * trees of any depth.
  */
+#include "daemon/copies/scratch.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -18,7 +20,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "daemon/copies/scratch.h"
 #include "job/container/scratch_folder.h"
 
 static bool is_unused(int marks, const char *name)
@@ -43,7 +44,8 @@ static void move_away(int top, const struct dirent *e)
 		log_warn("Cannot move " CONF_SCRATCH "/%s away: %s", e->d_name, strerror(errno));
 }
 
-/* Enters a copy of SCRATCH_GONE's mount that has no mounts below it, so that no path leads into them. */
+/* Enters a copy of SCRATCH_GONE's mount that has no mounts below it, so that no path leads into
+ * them. */
 static bool enter_gone(void)
 {
 	/* The copy is detached when this descriptor is closed, so find inherits it. */
@@ -59,7 +61,8 @@ int main(void)
 
 	if (!scratch_top_is_ours())
 		return EXIT_SUCCESS;
-	if (marks >= 0 && mkdir_p(SCRATCH_GONE, 0700) == 0 && fd_opendir(AT_FDCWD, CONF_SCRATCH, &top) == 0) {
+	if (marks >= 0 && mkdir_p(SCRATCH_GONE, 0700) == 0 &&
+	    fd_opendir(AT_FDCWD, CONF_SCRATCH, &top) == 0) {
 		for (const struct dirent *e; (e = readdir(top));)
 			if (is_unused(marks, e->d_name))
 				move_away(dirfd(top), e);

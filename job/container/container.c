@@ -31,6 +31,7 @@
 #include "common/word_list.h"
 #include "job/container/driver_files.h"
 #include "job/container/node_devices.h"
+#include "job/container/scratch_folder.h"
 #include "job/gpus/discovery.h"
 #include "proto/mosix.pb-c.h"
 
@@ -587,13 +588,16 @@ static int add_gpus(struct container *c, const struct container_trees *t, struct
 	return r >= 0 && gpu_is_nvidia(t->gpus[0]) ? driver_files_add(c, e) : r;
 }
 
-static int add_scratch(struct container *c, const char *source, struct err *e)
+static int add_scratch(struct container *c, const struct container_trees *t, struct err *e)
 {
-	const int r = mkdir_p(CONTAINER_DIR "/ext" CONF_SCRATCH_IN_JOB, 0755);
+	int r = scratch_folder_create(t->scratch, t->user.uid, t->user.gid, e);
 
 	if (r < 0)
+		return r;
+	r = mkdir_p(CONTAINER_DIR "/ext" CONF_SCRATCH_IN_JOB, 0755);
+	if (r < 0)
 		return err_sys(e, r, "cannot create " CONF_SCRATCH_IN_JOB " for the job");
-	return build_bind(c, "scratch", source, CONF_SCRATCH_IN_JOB, false, e);
+	return build_bind(c, "scratch", t->scratch, CONF_SCRATCH_IN_JOB, false, e);
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
@@ -614,7 +618,7 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 	if (r >= 0)
 		r = add_own_mounts(c, OWN_SYS, OWN_RUN, e);
 	if (r >= 0 && t->scratch)
-		r = add_scratch(c, t->scratch, e);
+		r = add_scratch(c, t, e);
 	if (r >= 0 && t->gpu_count)
 		r = add_gpus(c, t, e);
 	if (r >= 0 && shares && (t->bound_to_home || t->shares_run))
