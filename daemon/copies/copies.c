@@ -11,14 +11,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ckpt/process/interrupted_calls.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
-#include "common/system/child.h"
 #include "common/system/kernel_file.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
@@ -31,8 +29,6 @@
 #include "daemon/copies/need.h"
 #include "daemon/copies/thaw.h"
 #include "daemon/journal.pb-c.h"
-
-#define REPAIR_MS 5000
 
 struct copy *copies_find(struct mosixd *d, uint64_t job, uint32_t gen)
 {
@@ -132,30 +128,6 @@ uint64_t copies_held_cards(const struct mosixd *d)
 	return held;
 }
 
-static int repair_calls(void *cgroup)
-{
-	struct call_waits none = {0};
-
-	FAIL_POINT("daemon/guest/thaw");
-	return calls_repair(cgroup, &none);
-}
-
-/* A child traces the job's threads: as their tracer, the daemon would get their zombies. */
-int copy_thaw(const struct copy *c)
-{
-	char group[CGROUP_PATH_MAX + 64];
-	int r = 0, thawed;
-
-	copy_cgroup(c, group, sizeof(group));
-	if (cgroup_is_freeze_requested(group))
-		r = child_call("mosix-thaw", repair_calls, group, REPAIR_MS);
-	thawed = cgroup_thaw(group);
-	if (thawed == 0 && r < 0)
-		log_warn("Copy %s continues, but its system calls may fail with EINTR: %s",
-			 copy_title(c), strerror(-r));
-	return thawed;
-}
-
 int copy_write_record(const struct copy *c)
 {
 	Mosix__GuestRecord m = MOSIX__GUEST_RECORD__INIT;
@@ -187,7 +159,7 @@ int copy_write_record(const struct copy *c)
 
 int copy_send(struct copy *c, uint16_t type, const ProtobufCMessage *m)
 {
-	return conn_send(c->conn, type, m, -1);
+	return thaw_delays(c, type, m) ? 0 : conn_send(c->conn, type, m, -1);
 }
 
 int copy_send_ref(struct copy *c, uint16_t type)
