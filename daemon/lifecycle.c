@@ -28,6 +28,7 @@
 #include "daemon/base/replacement.h"
 #include "daemon/base/service_manager.h"
 #include "daemon/base/storage/journal.h"
+#include "daemon/base/storage/state_file.h"
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/criu_watch.h"
 #include "daemon/cluster/dispatch.h"
@@ -185,6 +186,7 @@ int mosixd_new(struct mosixd *d, struct err *e)
 
 void mosixd_free(struct mosixd *d)
 {
+	state_files_flush();
 	d->stopping = true;
 	listener_free(d);
 	reload_free(d);

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -13,7 +14,10 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 
-#define TOP CONF_STATE "/lost-copies"
+#define TOP CONF_RUN "/lost-copies"
+#define TOP_ON_DISK CONF_STATE "/lost-copies"
+
+static atomic_bool has_changed;
 
 struct path {
 	char s[sizeof(TOP) + 24];
@@ -39,7 +43,10 @@ int lost_copy_add(uint32_t node, uint32_t seq)
 {
 	(void)mkdir(TOP, 0700);
 	(void)mkdir(directory_of(node).s, 0700);
-	return symlink("lost", record_of(node, seq).s) < 0 && errno != EEXIST ? -errno : 0;
+	if (symlink("lost", record_of(node, seq).s) < 0)
+		return errno == EEXIST ? 0 : -errno;
+	has_changed = true;
+	return 0;
 }
 
 bool lost_copy_exists(uint32_t node, uint32_t seq)
@@ -51,11 +58,8 @@ bool lost_copy_exists(uint32_t node, uint32_t seq)
 
 void lost_copy_remove(uint32_t node, uint32_t seq)
 {
-	const struct path record = record_of(node, seq);
-
-	/* A record that came back after a power cut would shut out the job's next copy. */
-	if (unlink(record.s) == 0)
-		(void)sync_parent(AT_FDCWD, record.s);
+	if (unlink(record_of(node, seq).s) == 0)
+		has_changed = true;
 }
 
 void lost_copies_forget(uint32_t node, int64_t age_ms)
@@ -68,6 +72,68 @@ void lost_copies_forget(uint32_t node, int64_t age_ms)
 	if (fd < 0)
 		return;
 	for (const struct dirent *e; (e = readdir(dir));)
-		if (fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_mtime < before)
-			(void)unlinkat(fd, e->d_name, 0);
+		if (fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_mtime < before &&
+		    unlinkat(fd, e->d_name, 0) == 0)
+			has_changed = true;
+}
+
+/* Makes the directory of @node in @to equal to that in @from. */
+static int copy_node(int from, int to, const char *node)
+{
+	_cleanup_dir_ DIR *source = NULL, *target = NULL;
+	const struct dirent *e;
+	struct stat st;
+	int r = fd_opendir(from, node, &source);
+
+	if (r == 0 && mkdirat(to, node, 0700) < 0 && errno != EEXIST)
+		r = -errno;
+	if (r == 0)
+		r = fd_opendir(to, node, &target);
+	if (r < 0)
+		return r;
+	while ((e = readdir(target)))
+		if (fstatat(dirfd(source), e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 &&
+		    errno == ENOENT && unlinkat(dirfd(target), e->d_name, 0) < 0)
+			r = -errno;
+	while ((e = readdir(source)))
+		if (symlinkat("lost", dirfd(target), e->d_name) < 0 && errno != EEXIST)
+			r = -errno;
+	return fsync(dirfd(target)) < 0 ? -errno : r;
+}
+
+static int copy_all(const char *from, const char *to)
+{
+	_cleanup_dir_ DIR *source = NULL, *target = NULL;
+	int r = mkdir_p(to, 0700);
+
+	if (r == 0)
+		r = fd_opendir(AT_FDCWD, to, &target);
+	if (r == 0)
+		r = fd_opendir(AT_FDCWD, from, &source);
+	for (const struct dirent *e; r == 0 && (e = readdir(source));)
+		if (e->d_name[0] != '.')
+			r = copy_node(dirfd(source), dirfd(target), e->d_name);
+	return r == -ENOENT ? 0 : r;
+}
+
+void lost_copies_load(void)
+{
+	/* An earlier daemon may have died before it could save them. */
+	has_changed = path_exists(TOP);
+	if (!has_changed && path_exists(TOP_ON_DISK) && copy_all(TOP_ON_DISK, TOP ".new") == 0)
+		(void)rename(TOP ".new", TOP);
+}
+
+bool lost_copies_are_saved(void)
+{
+	return !has_changed;
+}
+
+int lost_copies_save(void)
+{
+	const int r = atomic_exchange(&has_changed, false) ? copy_all(TOP, TOP_ON_DISK) : 0;
+
+	if (r < 0)
+		has_changed = true;
+	return r;
 }

@@ -9,9 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/balance/admin_priv.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
@@ -112,45 +114,83 @@ void admin_publish_flags(struct mosixd *d)
 
 /* ------------------------------------------------------------------ requests */
 
-/*
- * Sets @field and stores the state. On failure, restores @field, sends the error to @who and
- * returns a negative errno.
- */
-static int change_flag(struct mosixd *d, const struct requester *who, bool *field, bool on)
-{
-	bool before = *field;
-	int r;
+/* A command that is in force, and waits for the disk. */
+struct change {
+	struct mosixd *d;
+	struct requester who;
+	bool *field, before;
+	const char *what;      /* ends the answer */
+	Mosix__Request *drain; /* or NULL */
+};
 
-	*field = on;
-	r = before == on ? 0 : admin_state_store(&d->admin);
-	if (r < 0) {
-		*field = before;
-		request_fail(d, who, -r, "Cannot write %s: %s", ADMIN_STATE_FILE, strerror(-r));
-		return r;
-	}
+static void apply_flags(struct mosixd *d, const bool *changed)
+{
 	admin_publish_flags(d);
 	balancer_decide_soon(d);
-	return 0;
+	if (changed == &d->admin.stay)
+		jobs_send_settings(d);
+}
+
+static void ignore_result(void *unused, int r)
+{
+}
+
+static void on_flag_stored(void *arg, int r)
+{
+	_cleanup_free_ struct change *c = arg;
+	_cleanup_(msg_freep) Mosix__Request *drain = c->drain;
+	struct mosixd *d = c->d;
+	char text[192];
+
+	if (r < 0) {
+		*c->field = c->before;
+		apply_flags(d, c->field);
+		/* The file of a later command may have the flag. */
+		admin_state_store(d->loop, &d->admin, ignore_result, NULL);
+		request_fail(d, &c->who, -r, "Cannot write %s: %s", ADMIN_STATE_FILE, strerror(-r));
+		return;
+	}
+	snprintf(text, sizeof(text), "%s %s", drain ? "This node" : node_title(d, d->config.self),
+		 c->what);
+	log_info("%s", text);
+	if (!drain)
+		request_done(d, &c->who, text);
+	else if (d->admin.drain)
+		evacuation_start(d, &c->who, drain);
+	else
+		request_fail(d, &c->who, ECANCELED, "The drain was cancelled");
+}
+
+/* Sets the field at once, and takes that back if it cannot be stored. */
+static void change_flag(struct change wanted, bool on, const Mosix__Request *drain)
+{
+	struct change *c = malloc(sizeof(*c));
+
+	wanted.drain = c && drain ? msg_copy(&drain->base) : NULL;
+	if (!c || (drain && !wanted.drain)) {
+		free(c);
+		request_fail(wanted.d, &wanted.who, ENOMEM, "mosixd has run out of memory");
+		return;
+	}
+	*c = wanted;
+	c->before = *c->field;
+	*c->field = on;
+	apply_flags(c->d, c->field);
+	admin_state_store(c->d->loop, &c->d->admin, on_flag_stored, c);
 }
 
 static void change_flag_and_reply(struct mosixd *d, const struct requester *who, bool *field,
 				  bool on, const char *what)
 {
-	char text[192];
-
-	if (change_flag(d, who, field, on) < 0)
-		return;
-	snprintf(text, sizeof(text), "%s %s", node_title(d, d->config.self), what);
-	log_info("%s", text);
-	request_done(d, who, text);
+	change_flag((struct change){.d = d, .who = *who, .field = field, .what = what}, on, NULL);
 }
 
 static void set_drain(struct mosixd *d, const struct requester *who, const Mosix__Request *m)
 {
-	if (change_flag(d, who, &d->admin.drain, true) < 0)
-		return;
-	log_info("This node is drained");
-	evacuation_start(d, who, m);
+	change_flag(
+		(struct change){
+			.d = d, .who = *who, .field = &d->admin.drain, .what = "is drained"},
+		true, m);
 }
 
 static void set_stay(struct mosixd *d, const struct requester *who, bool on)
@@ -158,7 +198,6 @@ static void set_stay(struct mosixd *d, const struct requester *who, bool on)
 	change_flag_and_reply(d, who, &d->admin.stay, on,
 			      on ? "does not let its jobs move automatically"
 				 : "lets its jobs move automatically");
-	jobs_send_settings(d);
 }
 
 static void set_balance(struct mosixd *d, const struct requester *who, bool on)
@@ -172,17 +211,6 @@ static void set_balance(struct mosixd *d, const struct requester *who, bool on)
 		change_flag_and_reply(d, who, &d->admin.balance_off, !on,
 				      on ? "balances its load"
 					 : "does not move jobs to balance its load");
-}
-
-static void set_speed(struct mosixd *d, const struct requester *who, uint32_t speed)
-{
-	struct err e = {0};
-	int r = sample_set_speed(d, speed, &e);
-
-	if (r < 0)
-		request_fail(d, who, -r, "%s", e.text);
-	else
-		request_done(d, who, NULL);
 }
 
 bool admin_is_request(Mosix__RequestOp op)
@@ -218,7 +246,7 @@ static void node_request(struct mosixd *d, const struct requester *who, const Mo
 		set_stay(d, who, m->op == MOSIX__REQUEST_OP__OP_STAY);
 		break;
 	case MOSIX__REQUEST_OP__OP_SPEED:
-		set_speed(d, who, m->value);
+		sample_set_speed(d, who, m->value);
 		break;
 	case MOSIX__REQUEST_OP__OP_BALANCE:
 		set_balance(d, who, m->on);

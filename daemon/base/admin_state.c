@@ -11,6 +11,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "daemon/base/storage/state_file.h"
 
 #define FILE_MAX 4096
 
@@ -63,7 +64,8 @@ void admin_state_load(struct admin_state *k)
 	}
 }
 
-int admin_state_store(struct admin_state *k)
+void admin_state_store(struct ev_loop *loop, struct admin_state *k, void (*done)(void *arg, int r),
+		       void *arg)
 {
 	char text[256] = "";
 
@@ -73,5 +75,5 @@ int admin_state_store(struct admin_state *k)
 		strcat(text, words[i].name);
 		strcat(text, "\n");
 	}
-	return file_replace_at(AT_FDCWD, ADMIN_STATE_FILE, text, strlen(text), 0644);
+	state_file_write(loop, (struct state_file){ADMIN_STATE_FILE, text, 0644, done, arg});
 }

@@ -6,6 +6,7 @@
 #ifndef MOSIX_DAEMON_BASE_ADMIN_STATE_H
 #define MOSIX_DAEMON_BASE_ADMIN_STATE_H
 
+#include <ev.h>
 #include <stdbool.h>
 
 #include "common/config/settings.h"
@@ -21,7 +22,8 @@ struct admin_state {
 
 /* Reads the file. If it is unreadable, logs that and sets nothing, so that the node still works. */
 void admin_state_load(struct admin_state *k);
-/* Writes the file and flushes it to disk. Returns 0 or a negative errno. */
-int admin_state_store(struct admin_state *k);
+/* Has the file written; see state_file.h. */
+void admin_state_store(struct ev_loop *loop, struct admin_state *k, void (*done)(void *arg, int r),
+		       void *arg);
 
 #endif

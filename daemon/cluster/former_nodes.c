@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/storage/state_file.h"
 #include "daemon/cluster/nodes.h"
 
 /* The file has one line per node: NUMBER ADDRESS map|former */
@@ -52,35 +53,28 @@ void former_nodes_load(struct mosixd *d)
 	}
 }
 
-static int write_file(const char *text, size_t len)
+static void on_saved(void *unused, int r)
 {
-	_cleanup_free_ char *old = NULL;
-	size_t old_len;
-
-	if (file_read_at(AT_FDCWD, NODES_FILE, FILE_SIZE_MAX, &old, &old_len) == 0 &&
-	    old_len == len && !memcmp(old, text, len))
-		return 0;
-	return file_replace_at(AT_FDCWD, NODES_FILE, text, len, 0600);
+	if (r < 0)
+		log_warn("Cannot write %s: %s; nodes that leave the map may come back when mosixd "
+			 "is restarted",
+			 NODES_FILE, strerror(-r));
 }
 
 void former_nodes_save(struct mosixd *d)
 {
-	_cleanup_free_ char *text = malloc((size_t)nodes_count(d) * LINE_SIZE + 1);
+	_cleanup_free_ char *text = calloc(1, (size_t)nodes_count(d) * LINE_SIZE + 1);
 	size_t len = 0;
-	int r = -ENOMEM;
 
 	for (struct node *n = nodes_first(d); text && n; n = n->hh.next)
 		if (n->in_map || n->removed_from_map)
 			len += (size_t)snprintf(text + len, LINE_SIZE, "%u %s %s\n", n->number,
 						inet_ntoa(n->addr), n->in_map ? "map" : "former");
 	if (text)
-		r = mkdir_p(CONF_STATE, 0700);
-	if (r == 0)
-		r = write_file(text, len);
-	if (r < 0)
-		log_warn("Cannot write %s: %s; nodes that leave the map may come back when mosixd "
-			 "is restarted",
-			 NODES_FILE, strerror(-r));
+		state_file_write(d->loop,
+				 (struct state_file){NODES_FILE, text, 0600, on_saved, NULL});
+	else
+		on_saved(NULL, -ENOMEM);
 }
 
 /* ------------------------------------------------------------------ filtering gossip */

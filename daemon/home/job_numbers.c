@@ -11,11 +11,32 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "job/container/scratch_folder.h"
 
 /* A block that lasts less than BURST_MS doubles the next. A crash skips the rest of a block. */
 #define BLOCK_MIN 64
-#define BLOCK_MAX 16384
+#define BLOCK_MAX 8192
 #define BURST_MS 10000
+
+static int write_limit(void *arg)
+{
+	const struct job_numbers *s = arg;
+	char text[32];
+	const int n = snprintf(text, sizeof(text), "%" PRIu64 "\n", s->wanted);
+
+	scratch_reserve_release((size_t)n);
+	return file_replace_at(AT_FDCWD, s->path, text, (size_t)n, 0600);
+}
+
+static void reserve_block(struct job_numbers *s, uint64_t first)
+{
+	const bool is_burst = s->block && clock_ms() - s->reserved_ms < BURST_MS;
+
+	s->block = is_burst ? MIN(2 * s->block, BLOCK_MAX) : BLOCK_MIN;
+	s->reserved_ms = clock_ms();
+	s->wanted = first + s->block;
+	disk_task_start(&s->writer);
+}
 
 int job_numbers_open(struct job_numbers *s, const char *path, struct err *e)
 {
@@ -32,54 +53,60 @@ int job_numbers_open(struct job_numbers *s, const char *path, struct err *e)
 			       "that this node has used, such as 1000000",
 			       path);
 	*s = (struct job_numbers){.path = path, .next = next, .limit = next};
+	s->writer = (struct disk_task){.work = write_limit, .arg = s};
+	reserve_block(s, next);
 	return 0;
 }
 
-static int write_limit(const struct job_numbers *s, uint64_t limit)
+static int await_block(struct job_numbers *s)
 {
-	char text[32];
-	int n;
+	const int r = disk_task_await(&s->writer);
 
-	n = snprintf(text, sizeof(text), "%" PRIu64 "\n", limit);
-	return file_replace_at(AT_FDCWD, s->path, text, (size_t)n, 0600);
-}
-
-int job_numbers_next(struct job_numbers *s, uint64_t *ret)
-{
-	int r;
-
-	if (s->next == s->limit) {
-		const bool is_burst = s->block && clock_ms() - s->reserved_ms < BURST_MS;
-		const uint64_t block = is_burst ? MIN(2 * s->block, BLOCK_MAX) : BLOCK_MIN;
-
-		r = write_limit(s, s->limit + block);
-		if (r < 0)
-			return r;
-		s->limit += block;
-		s->block = block;
-		s->reserved_ms = clock_ms();
-	}
-	*ret = s->next++;
-	return 0;
+	if (r == 0)
+		s->limit = s->wanted;
+	else
+		s->block = 0;
+	return r;
 }
 
 int job_numbers_skip(struct job_numbers *s, uint32_t count)
 {
 	const uint64_t next = s->next + count;
-	const int r = next > s->limit ? write_limit(s, next + BLOCK_MIN) : 0;
 
-	if (r < 0)
-		return r;
-	if (next > s->limit)
-		s->limit = next + BLOCK_MIN;
+	if (next > s->limit || disk_task_is_idle(&s->writer))
+		(void)await_block(s);
+	if (next > s->limit) {
+		int r;
+
+		if (disk_task_is_idle(&s->writer))
+			reserve_block(s, next);
+		r = await_block(s);
+		if (r < 0 || next > s->limit)
+			return r < 0 ? r : -ETIMEDOUT;
+	}
 	s->next = next;
+	if (s->limit - next < MAX(s->block, BLOCK_MIN) / 2 && disk_task_is_idle(&s->writer)) {
+		(void)await_block(s);
+		reserve_block(s, s->limit);
+	}
 	return 0;
+}
+
+int job_numbers_next(struct job_numbers *s, uint64_t *ret)
+{
+	const int r = job_numbers_skip(s, 1);
+
+	if (r == 0)
+		*ret = s->next - 1;
+	return r;
 }
 
 void job_numbers_close(struct job_numbers *s)
 {
+	if (!s->path)
+		return;
+	(void)disk_task_wait(&s->writer);
+	s->wanted = s->limit = s->next;
 	/* If the write fails, the next daemon merely skips some numbers. */
-	if (s->next != s->limit)
-		(void)write_limit(s, s->next);
-	s->limit = s->next;
+	(void)write_limit(s);
 }

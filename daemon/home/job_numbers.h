@@ -2,6 +2,7 @@
 /*
  * A sequence that never repeats a number, even after a crash or reboot. Home has one for jobs and
  * one for moves. It reserves each block of numbers in a file before using the first of them.
+ * A disk task reserves the next block in advance; only who finds too few numbers awaits it.
  */
 #ifndef MOSIX_DAEMON_HOME_JOB_NUMBERS_H
 #define MOSIX_DAEMON_HOME_JOB_NUMBERS_H
@@ -9,6 +10,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "daemon/base/storage/disk_task.h"
 
 struct job_numbers {
 	const char *path; /* not copied */
@@ -16,11 +18,13 @@ struct job_numbers {
 	uint64_t limit;      /* first number that is not reserved */
 	uint64_t block;      /* size of the last block; 0 = none yet */
 	int64_t reserved_ms; /* its time, by clock_ms() */
+	uint64_t wanted;     /* the limit that the writer writes, or has written last */
+	struct disk_task writer;
 };
 
 /* Reads the sequence from @path. If the file is missing, the sequence starts at 1. */
 int job_numbers_open(struct job_numbers *s, const char *path, struct err *e);
-/* Gets the next number. Returns 0, or a negative errno if the file cannot be written. */
+/* Gets the next number. Returns 0, or a negative errno if the file cannot be written in time. */
 int job_numbers_next(struct job_numbers *s, uint64_t *ret);
 /* Takes the next @count numbers at once, for the caller to derive. Returns the same. */
 int job_numbers_skip(struct job_numbers *s, uint32_t count);

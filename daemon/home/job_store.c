@@ -16,11 +16,14 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_copies.h"
 #include "common/net/message.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/second_tick.h"
 #include "daemon/base/storage/disk_task.h"
 #include "daemon/base/storage/journal.h"
 #include "daemon/home/jobs.h"
+#include "job/container/scratch_folder.h"
 
 /* Delay before a failed write is retried; the disk may be full. */
 #define RETRY_SECONDS 10.0
@@ -55,6 +58,8 @@ struct job_store {
 	struct store_request *queues[QUEUES];
 	struct store_request *by_job; /* the orders in the queues */
 	struct ev_timer retry_timer;
+	struct ev_periodic tick;
+	bool is_writing;
 	bool failure_logged;
 };
 
@@ -91,6 +96,7 @@ static int write_draft(int dir, struct store_request *o)
 {
 	int r;
 
+	scratch_reserve_release(o->len);
 	o->fd = openat(dir, draft_name(o).s, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
 		       0600);
 	if (o->fd < 0)
@@ -127,6 +133,7 @@ static int execute_steps(struct store_request *batch)
 
 	if (dir < 0)
 		return -errno;
+	(void)lost_copies_save(); /* the next tick tries again */
 	DL_FOREACH (batch, o)
 		o->result = o->data ? write_draft(dir, o) : remove_record(dir, o);
 	DL_FOREACH (batch, o)
@@ -199,11 +206,23 @@ static struct store_request *take_batch(struct job_store *s)
 
 static void start_batch(struct job_store *s)
 {
-	if (s->batch)
+	if (s->is_writing)
 		return;
 	s->batch = take_batch(s);
-	if (s->batch)
+	s->is_writing = s->batch;
+	if (s->is_writing)
 		disk_task_start(&s->writer);
+}
+
+/* An empty batch saves the lost copies. */
+static void on_tick(struct ev_loop *loop, struct ev_periodic *w, int revents)
+{
+	struct job_store *s = w->data;
+
+	if (s->is_writing || lost_copies_are_saved())
+		return;
+	s->is_writing = true;
+	disk_task_start(&s->writer);
 }
 
 /* A later order for the same job takes over the unreported writes of @o. */
@@ -238,6 +257,7 @@ static void on_written(void *store, int r)
 			order_free(o);
 	}
 	s->batch = NULL;
+	s->is_writing = false;
 	start_batch(s);
 }
 
@@ -311,6 +331,8 @@ int job_store_new(struct mosixd *d, job_stored_fn *stored, struct err *e)
 	s->writer = (struct disk_task){
 		.loop = d->loop, .work = write_batch, .done = on_written, .arg = s};
 	timer_init(&s->retry_timer, on_retry, s);
+	lost_copies_load();
+	second_tick_start(d->loop, &s->tick, on_tick, s);
 	d->job_store = s;
 	return 0;
 }
@@ -324,6 +346,8 @@ void job_store_free(struct mosixd *d)
 		return;
 	(void)disk_task_wait(&s->writer);
 	ev_timer_stop(d->loop, &s->retry_timer);
+	ev_periodic_stop(d->loop, &s->tick);
+	(void)lost_copies_save();
 	while ((batch = take_batch(s))) {
 		(void)execute_steps(batch);
 		free_orders(batch);

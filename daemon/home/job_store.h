@@ -5,7 +5,7 @@
  * (daemon/home/job_search.c).
  *
  * A disk task writes them in batches. The records of one job keep their order, but that of a
- * starting job overtakes those of other jobs.
+ * starting job overtakes those of other jobs. The same task saves the records of lost copies.
  */
 #ifndef MOSIX_DAEMON_HOME_JOB_STORE_H
 #define MOSIX_DAEMON_HOME_JOB_STORE_H

@@ -15,6 +15,8 @@
 #include "common/log.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
+#include "daemon/base/storage/state_file.h"
+#include "daemon/cluster/requester.h"
 #include "daemon/sample/sample_priv.h"
 #include "daemon/sample/speed_benchmark.h"
 
@@ -45,12 +47,18 @@ static void speed_load(struct sample_speed *s)
 	s->override = is_speed_valid(set) ? set : 0;
 }
 
-static int speed_save(const struct sample_speed *s)
+static void speed_save(const struct sample_speed *s, void (*done)(void *arg, int r), void *arg)
 {
 	char text[64];
-	int n = snprintf(text, sizeof(text), "measured %u\nset %u\n", s->measured, s->override);
 
-	return file_replace_at(AT_FDCWD, FILE_NAME, text, (size_t)n, 0644);
+	snprintf(text, sizeof(text), "measured %u\nset %u\n", s->measured, s->override);
+	state_file_write(s->d->loop, (struct state_file){FILE_NAME, text, 0644, done, arg});
+}
+
+static void on_measurement_saved(void *unused, int r)
+{
+	if (r < 0)
+		log_warn("Cannot write %s; the next start measures again", FILE_NAME);
 }
 
 static void on_measurement_done(struct ev_loop *loop, struct ev_io *w, int revents)
@@ -72,8 +80,7 @@ static void on_measurement_done(struct ev_loop *loop, struct ev_io *w, int reven
 	}
 	s->measured = speed;
 	log_info("Speed of a CPU: %u (%u is the standard)", speed, SPEED_STANDARD);
-	if (speed_save(s) < 0)
-		log_warn("Cannot write %s; the next start measures again", FILE_NAME);
+	speed_save(s, on_measurement_saved, NULL);
 }
 
 static int start_measurement(struct sample_speed *s)
@@ -117,20 +124,40 @@ void sample_speed_free(struct mosixd *d)
 	s->fd = fd_close(s->fd);
 }
 
-int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e)
+struct change {
+	struct mosixd *d;
+	struct requester who;
+	uint32_t before;
+};
+
+static void on_override_saved(void *arg, int r)
+{
+	_cleanup_free_ struct change *c = arg;
+
+	if (r == 0) {
+		request_done(c->d, &c->who, NULL);
+		return;
+	}
+	c->d->sample->speed.override = c->before;
+	request_fail(c->d, &c->who, -r, "Cannot write %s: %s", FILE_NAME, strerror(-r));
+}
+
+void sample_set_speed(struct mosixd *d, const struct requester *who, uint32_t speed)
 {
 	struct sample_speed *s = &d->sample->speed;
-	uint32_t old = s->override;
-	int r;
+	struct change *c;
 
-	if (speed && !is_speed_valid(speed))
-		return err_set(e, -EINVAL, "A speed is a number from %u to %u, or 0: as measured",
-			       SPEED_MIN, SPEED_MAX);
-	s->override = speed;
-	r = speed_save(s);
-	if (r < 0) {
-		s->override = old;
-		return err_sys(e, r, "Cannot write %s", FILE_NAME);
+	if (speed && !is_speed_valid(speed)) {
+		request_fail(d, who, EINVAL, "A speed is a number from %u to %u, or 0: as measured",
+			     SPEED_MIN, SPEED_MAX);
+		return;
 	}
-	return 0;
+	c = malloc(sizeof(*c));
+	if (!c) {
+		request_fail(d, who, ENOMEM, "mosixd has run out of memory");
+		return;
+	}
+	*c = (struct change){d, *who, s->override};
+	s->override = speed;
+	speed_save(s, on_override_saved, c);
 }

@@ -15,6 +15,7 @@
 #include "proto/mosix.pb-c.h"
 
 struct mosixd;
+struct requester;
 
 /* Converts bytes to MiB, the unit of struct node_facts. Saturates at UINT32_MAX. */
 static inline uint32_t mib(uint64_t bytes)
@@ -71,7 +72,7 @@ bool sample_is_starved(const struct mosixd *d);
 void sample_set_flags(struct mosixd *d, uint32_t mask, uint32_t flags);
 void sample_set_classes(struct mosixd *d, uint8_t classes);
 /* Overrides the CPU speed, across restarts. 0 returns to the measured speed. In cpu_speed.c. */
-int sample_set_speed(struct mosixd *d, uint32_t speed, struct err *e);
+void sample_set_speed(struct mosixd *d, const struct requester *who, uint32_t speed);
 
 extern const struct subscriptions sample_subscriptions;
 

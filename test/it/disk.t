@@ -25,7 +25,7 @@ free_run() { lab sh "$1" sh -c 'rm -f /run/fill; mount -o remount,size=50% /run'
 cover_state() { # NODE: mounts a small file system over /var/lib/mosix
 	lab sh "$1" sh -c 'cp -a /var/lib/mosix /tmp/state && mount -t tmpfs -o size=64k,mode=700 none /var/lib/mosix &&
 		mkdir -m 700 /var/lib/mosix/jobs && cd /tmp/state &&
-		cp -a $(ls -A | grep -vx -e jobs -e profiles -e trails -e "queue.*" -e "statuses.*" -e "accounts.*") /var/lib/mosix/' # leave out what earlier jobs have left
+		cp -a $(ls -A | grep -vx -e jobs -e profiles -e trails -e reserve -e "queue.*" -e "statuses.*" -e "accounts.*") /var/lib/mosix/' # leave out what earlier jobs have left
 }
 uncover_state() { lab sh "$1" sh -c 'rm -f /var/lib/mosix/fill; cp -a /var/lib/mosix/. /tmp/state/; umount /var/lib/mosix && cp -a /tmp/state/. /var/lib/mosix/; rm -r /tmp/state'; }
 fill_state() { fill "$1" /var/lib/mosix; }

@@ -211,7 +211,7 @@ campaign || exit 0
 has_forgotten() { fails lab sh n1 test -L /var/lib/mosix/lost-copies/2/0; }
 killed_on_settled_node() {
 	test_number dead-nodes/settled-ms 15000 n1
-	lab sh n1 sh -c 'cd /var/lib/mosix/lost-copies/2 && ln -s lost 0'
+	lab sh n1 sh -c 'ln -s lost /run/mosix/lost-copies/2/0; ln -s lost /var/lib/mosix/lost-copies/2/0'
 	nap 16 # no command shows that the node counts as settled
 	killed_while_cut has_forgotten
 }

@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "daemon/base/storage/disk_task.h"
 #include "daemon/base/watchers.h"
+#include "job/container/scratch_folder.h"
 
 #define DELAY_SECONDS 1.0
 #define RETRY_SECONDS 10.0
@@ -78,6 +79,7 @@ static int write_batch(void *arg)
 	(void)FAIL_POINT("ledger/write");
 	if (l->batch.failed)
 		return -ENOMEM;
+	scratch_reserve_release(l->batch.len);
 	if (l->replaces)
 		return file_replace_at(AT_FDCWD, l->owner.path, l->batch.data, l->batch.len, 0600);
 	return append_to_file(l->owner.path, O_DSYNC, l->batch.data, l->batch.len);

@@ -30,6 +30,7 @@ static void test_counts(void **state)
 		assert_int_equal(n, before + 1);
 		before = n;
 	}
+	job_numbers_close(&s);
 }
 
 static void test_crashes(void **state)
@@ -45,6 +46,7 @@ static void test_crashes(void **state)
 			assert_true(n > before);
 			before = n;
 		}
+		(void)disk_task_wait(&s.writer);
 	}
 }
 
@@ -93,12 +95,16 @@ static void test_burst(void **state)
 
 	assert_int_equal(job_numbers_open(&s, path, NULL), 0);
 	for (int i = 0; i < 100000; i++) {
-		writes += s.next == s.limit;
+		const uint64_t before = s.wanted;
+
 		assert_int_equal(job_numbers_next(&s, &n), 0);
+		writes += s.wanted != before;
 	}
+	(void)disk_task_wait(&s.writer);
 	assert_in_range(writes, 1, 30);
 	assert_int_equal(job_numbers_open(&s, path, NULL), 0);
 	assert_in_range(s.next, n + 1, n + 16384);
+	job_numbers_close(&s);
 }
 
 int main(void)
