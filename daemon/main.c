@@ -9,10 +9,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "common/config/settings.h"
+#include "common/fd.h"
 #include "common/log.h"
 #include "common/rights/confine.h"
 #include "common/version.h"
@@ -170,6 +173,9 @@ int main(int argc, char **argv)
 		return run_reload_command();
 	/* Jobs must reach the folders that our helpers make, and criu compares their modes. */
 	umask(022);
+	/* While the journal hangs, we and our helpers drop lines instead of waiting. */
+	if (socket_get_int(STDERR_FILENO, SOL_SOCKET, SO_TYPE) >= 0)
+		(void)fd_set_nonblock(STDERR_FILENO, true);
 	d.config_path = a.config_path;
 	/* Avoid libev's default loop: it reaps every child, and the daemon reaps its own. */
 	d.loop = ev_loop_new(EVFLAG_AUTO);

@@ -11,6 +11,7 @@
 #include "common/cleanup.h"
 #include "common/config/node_config.h"
 #include "common/log.h"
+#include "daemon/base/storage/disk_task.h"
 
 void config_done(struct config *c)
 {
@@ -35,12 +36,26 @@ static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err
 	return r < 0 ? err_sys(e, r, "%s: cannot derive keys", c->conf.key_path) : 0;
 }
 
-/* Reads the configuration files. c->self stays 0 if the map does not list this node. */
-static int load_files(struct config *c, const char *path, struct err *e)
-{
-	_cleanup_(node_config_done) struct node_config files;
-	int r = node_config_load(&files, path);
+static struct {
+	const char *path;
+	struct node_config files;
+	int result;
+} reading;
 
+static int read_files(void *unused)
+{
+	node_config_done(&reading.files); /* of a run that has ended too late */
+	reading.result = node_config_load(&reading.files, reading.path);
+	return 0;
+}
+
+/* Takes what read_files() has found. c->self stays 0 if the map does not list this node. */
+static int take_files(struct config *c, struct err *e)
+{
+	_cleanup_(node_config_done) struct node_config files = reading.files;
+	const int r = reading.result;
+
+	explicit_bzero(&reading.files, sizeof(reading.files));
 	if (r < 0)
 		return err_set(e, r, "%s", files.problems[0].text);
 	if (*files.warning.text)
@@ -64,7 +79,9 @@ int config_load(struct config *ret, const char *path, struct err *e)
 	struct config c = {0};
 	int r;
 
-	r = load_files(&c, path, e);
+	reading.path = path;
+	(void)read_files(NULL);
+	r = take_files(&c, e);
 	if (r < 0) {
 		config_done(&c);
 		return r;
@@ -110,10 +127,17 @@ static int check_reloadable(const struct config *old, const struct config *new, 
 
 int config_reload(struct config *ret, const struct config *old, const char *path, struct err *e)
 {
+	static struct disk_task reader = {.work = read_files};
 	struct config c = {0};
 	int r;
 
-	r = load_files(&c, path, e);
+	if (disk_task_is_idle(&reader))
+		reading.path = path;
+	/* The map or the key may lie on a file server. */
+	r = disk_task_call(&reader);
+	if (r < 0)
+		return err_sys(e, r, "Cannot read %s and the files that it names", path);
+	r = take_files(&c, e);
 	if (r == 0 && !c.in_map)
 		r = keep_joined_number(&c, old, e);
 	if (r == 0)

@@ -3,13 +3,10 @@
 #include "job/container/home_mounts.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <linux/stat.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -118,13 +115,9 @@ const struct mountinfo *mounts_home_at(const char *point)
 
 int mounts_add_tree(struct mounts *home, struct mounts *same, const char *tree)
 {
-	_cleanup_free_ char *real = realpath(tree, NULL);
-	struct statx st;
 	int r;
 
-	if (!real || strcmp(real, tree) != 0 ||
-	    statx(AT_FDCWD, tree, AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC, STATX_TYPE, &st) < 0 ||
-	    !S_ISDIR(st.stx_mode))
+	if (!visible_mounts_has_tree(&home_table, tree))
 		return 0;
 	r = same ? mounts_add(same, tree) : 0;
 	if (r == 0)

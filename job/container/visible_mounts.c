@@ -21,12 +21,14 @@
 
 #define WALK_EVERY_MS 1000
 #define KEYS_MAX 1024
+#define TREES_MAX 64
 
 static struct {
 	int pidfd, pipe; /* of the child, or -1 */
 	int64_t next_ms;
 	uint64_t keys[KEYS_MAX]; /* of the mounts that the last child has reached */
 	size_t count;
+	char *trees[TREES_MAX + 1]; /* directories below a server that we have been asked for */
 } walker = {.pidfd = -1, .pipe = -1};
 
 /* The kernel uses an id again after an unmount. */
@@ -46,13 +48,38 @@ static bool is_local(const char *type)
 }
 
 /* "/" does not count: without its server nothing on this node runs. */
-static bool is_below_server(const struct mount_table *table, const struct mountinfo *m)
+static bool has_server_above(const struct mountinfo *above, const struct mountinfo *end,
+			     const char *path)
 {
-	for (const struct mountinfo *above = table->lines; above < m; above++)
-		if (above->point[1] && path_is_within(m->point, above->point) &&
-		    strcmp(m->point, above->point) != 0 && !is_local(above->type))
+	for (; above < end; above++)
+		if (above->point[1] && path_is_within(path, above->point) &&
+		    strcmp(path, above->point) != 0 && !is_local(above->type))
 			return true;
 	return false;
+}
+
+static bool is_below_server(const struct mount_table *table, const struct mountinfo *m)
+{
+	return has_server_above(table->lines, m, m->point);
+}
+
+static uint64_t key_of_tree(const char *path)
+{
+	return hash_more(HASH_START, path, strlen(path));
+}
+
+/* Returns 0 if @path is a directory without links, or a negative errno. */
+static int walk_to_tree(const char *path, uint64_t resolve)
+{
+	_cleanup_fd_ int fd =
+		open_resolved(AT_FDCWD, path, O_PATH | O_NOFOLLOW, RESOLVE_NO_SYMLINKS | resolve);
+	struct statx st;
+
+	if (fd < 0)
+		return fd;
+	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st) < 0)
+		return -errno;
+	return S_ISDIR(st.stx_mode) ? 0 : -ENOTDIR;
 }
 
 /* Returns 1 if the path leads to @m, 0 if to another mount, or a negative errno. */
@@ -82,6 +109,12 @@ static void walk_in_child(const struct mount_table *table, int out)
 
 		if (needs_walker(table, m) && walk_to(m, 0) > 0 &&
 		    write(out, &key, sizeof(key)) < 0)
+			return;
+	}
+	for (char *const *tree = walker.trees; *tree; tree++) {
+		const uint64_t key = key_of_tree(*tree);
+
+		if (walk_to_tree(*tree, 0) == 0 && write(out, &key, sizeof(key)) < 0)
 			return;
 	}
 }
@@ -124,16 +157,16 @@ static void take_answers(void)
 
 void visible_mounts_refresh(const struct mount_table *table)
 {
+	bool is_needed = walker.trees[0];
+
 	if (walker.pidfd >= 0 && fd_poll(walker.pidfd, POLLIN, 0))
 		take_answers();
 	if (walker.pidfd >= 0 || clock_ms() < walker.next_ms)
 		return;
-	for (size_t i = 0; i < table->count; i++) {
-		if (needs_walker(table, &table->lines[i])) {
-			start_walker(table);
-			return;
-		}
-	}
+	for (size_t i = 0; !is_needed && i < table->count; i++)
+		is_needed = needs_walker(table, &table->lines[i]);
+	if (is_needed)
+		start_walker(table);
 }
 
 bool visible_mounts_has_all(const struct mount_table *table)
@@ -145,13 +178,33 @@ bool visible_mounts_has_all(const struct mount_table *table)
 	return walker.pidfd < 0;
 }
 
+static bool was_reached(uint64_t key)
+{
+	for (size_t i = 0; i < walker.count; i++)
+		if (walker.keys[i] == key)
+			return true;
+	return false;
+}
+
 bool visible_mounts_has(const struct mount_table *table, const struct mountinfo *m)
 {
 	const int r = walk_to(m, is_below_server(table, m) ? RESOLVE_CACHED : 0);
-	const uint64_t key = key_of(m);
 
-	for (size_t i = 0; r == -EAGAIN && i < walker.count; i++)
-		if (walker.keys[i] == key)
-			return true;
-	return r > 0;
+	return r == -EAGAIN ? was_reached(key_of(m)) : r > 0;
+}
+
+bool visible_mounts_has_tree(const struct mount_table *table, const char *path)
+{
+	size_t i = 0;
+	int r;
+
+	if (!has_server_above(table->lines, table->lines + table->count, path))
+		return walk_to_tree(path, 0) == 0;
+	while (walker.trees[i] && strcmp(walker.trees[i], path) != 0)
+		i++;
+	if (i < TREES_MAX && !walker.trees[i])
+		walker.trees[i] = strdup(path);
+	visible_mounts_refresh(table);
+	r = walk_to_tree(path, RESOLVE_CACHED);
+	return r == -EAGAIN ? was_reached(key_of_tree(path)) : r == 0;
 }

@@ -20,5 +20,7 @@ void visible_mounts_refresh(const struct mount_table *table);
 bool visible_mounts_has(const struct mount_table *table, const struct mountinfo *m);
 /* True if it is certain now, without a child, that each mount with users' files is visible. */
 bool visible_mounts_has_all(const struct mount_table *table);
+/* True if @path is a directory, and has no symbolic link. Below a server the same rule holds. */
+bool visible_mounts_has_tree(const struct mount_table *table, const char *path);
 
 #endif
