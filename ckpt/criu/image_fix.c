@@ -29,21 +29,6 @@
 #define MODE_COMPAT 2u
 #define TASK_DEAD 2u
 
-static bool has_pending_signal(const Image__SignalQueue *q, uint64_t blocked)
-{
-	for (size_t i = 0; q && i < q->n_signals; i++) {
-		const Image__Siginfo *s = q->signals[i];
-		int32_t signo;
-
-		if (!s->has_siginfo || s->siginfo.len < sizeof(signo))
-			continue;
-		memcpy(&signo, s->siginfo.data, sizeof(signo));
-		if (signo >= 1 && signo <= 64 && !(blocked >> (signo - 1) & 1))
-			return true;
-	}
-	return false;
-}
-
 static int mark_zombie(Image__TaskCore *t)
 {
 	char *name;
@@ -61,7 +46,6 @@ static int fix_core(ProtobufCMessage *m, void *arg)
 {
 	Image__Core *core = (Image__Core *)m;
 	Image__Regs *regs = core->thread_info ? core->thread_info->gpregs : NULL;
-	uint64_t blocked = core->thread_core ? core->thread_core->blk_sigset : 0;
 
 	if (core->tc && core->tc->task_state == TASK_DEAD)
 		return mark_zombie(core->tc);
@@ -70,10 +54,6 @@ static int fix_core(ProtobufCMessage *m, void *arg)
 	if (regs->has_mode && regs->mode == MODE_COMPAT)
 		return false;
 	if (regs->ax != (uint64_t)-EINTR || !call_is_restartable(regs->orig_ax))
-		return false;
-	if (core->thread_core && has_pending_signal(core->thread_core->signals_p, blocked))
-		return false;
-	if (core->tc && has_pending_signal(core->tc->signals_s, blocked))
 		return false;
 	regs->ax = regs->orig_ax;
 	regs->ip -= SYSCALL_INSN_LEN;

@@ -28,9 +28,8 @@ int image_edit(int images, const char *name, uint32_t magic, const ProtobufCMess
 
 /*
  * Fixes core-*.img. A thread that was blocked in poll(), nanosleep(), futex() … would get EINTR,
- * which breaks programs that do not expect it. Makes the thread restart the call, unless a pending
- * signal would have interrupted it anyway. Also marks a zombie
- * (ckpt/preload/restore/zombie_status.h).
+ * which breaks programs that do not expect it. Makes the thread restart the call; calls_shorten()
+ * lets a signal interrupt it after all. Also marks a zombie (ckpt/preload/restore/zombie_status.h).
  *
  * Returns the number of threads changed. If that is above 0, *ret is a new image, which the caller
  * frees; otherwise *ret is untouched. Errors: -EBADMSG (not an image of that kind), -ENOMEM,

@@ -398,23 +398,6 @@ static void shorten_timeout(pid_t tid, struct user_regs_struct *r, uint64_t nr, 
 
 /* ------------------------------------------------------------------ threads */
 
-/*
- * True if an unblocked signal is pending, in which case the program must see EINTR. An ignored one
- * does not count: the kernel has queued it only for a tracer.
- */
-static bool has_pending_signal(pid_t tid)
-{
-	const uint64_t ignored_by_default =
-		1 << (SIGCHLD - 1) | 1 << (SIGCONT - 1) | 1 << (SIGURG - 1) | 1 << (SIGWINCH - 1);
-	_cleanup_free_ char *text = NULL;
-
-	if (proc_read(tid, "status", &text) < 0)
-		return true;
-	return (number_after(text, "\nSigPnd:", 16) | number_after(text, "\nShdPnd:", 16)) &
-	       ~number_after(text, "\nSigBlk:", 16) & ~number_after(text, "\nSigIgn:", 16) &
-	       (~ignored_by_default | number_after(text, "\nSigCgt:", 16));
-}
-
 static bool continue_write(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	return short_write_continue(tid, r);
@@ -426,13 +409,11 @@ static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 
 	if (short_write_continue(tid, r))
 		return true;
-	if ((r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) || !call_is_restartable(nr) ||
-	    has_pending_signal(tid))
+	if ((r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) || !call_is_restartable(nr))
 		return false;
 	shorten_timeout(tid, r, nr, usec);
-	r->rax = nr;
-	r->rip -= SYSCALL_INSN_LEN;
-	r->orig_rax = (reg)-1; /* the kernel has nothing to restart */
+	/* Only the kernel knows whether a handler will run first: the job may stay stopped. */
+	r->rax = (reg)-RESTARTNOHAND;
 	return true;
 }
 
@@ -503,22 +484,25 @@ static bool resume_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 }
 
 /* Returns the signals that have a handler, and that the thread does not block. */
-static uint64_t handled_signals(pid_t tid)
+static uint64_t handled_signals(pid_t tid, uint64_t *ret_pending)
 {
 	_cleanup_free_ char *text = NULL;
 
+	*ret_pending = 0;
 	if (proc_read(tid, "status", &text) < 0)
 		return 0;
+	*ret_pending = number_after(text, "\nSigPnd:", 16) | number_after(text, "\nShdPnd:", 16);
 	return number_after(text, "\nSigCgt:", 16) & ~number_after(text, "\nSigBlk:", 16);
 }
 
 /* The kernel gives a process's signals to its first thread, unless that blocks them. */
 static bool may_run_handler(pid_t pid, pid_t tid)
 {
-	const uint64_t handled = handled_signals(tid);
+	uint64_t pending;
+	const uint64_t handled = handled_signals(tid, &pending);
 
 	return handled &&
-	       (tid == pid || handled & ~handled_signals(pid) || has_pending_signal(tid));
+	       (tid == pid || handled & pending || handled & ~handled_signals(pid, &pending));
 }
 
 static void forget_wait(struct call_waits *w, pid_t inner)
@@ -533,6 +517,7 @@ struct change {
 	struct call_waits *waits;
 	bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec);
 	bool (*wants)(pid_t pid, pid_t tid); /* chooses among threads without a measured wait */
+	int error;                           /* the first; the other threads are still changed */
 };
 
 static bool is_socket(pid_t pid, int fd)
@@ -586,9 +571,8 @@ static int change_regs(pid_t tid, uint64_t usec,
 	return r < 0 ? r : 1;
 }
 
-static int change_thread(void *arg, pid_t pid, pid_t tid)
+static int change_thread(const struct change *c, pid_t pid, pid_t tid)
 {
-	const struct change *c = arg;
 	struct thread_stop stop;
 	uint64_t usec;
 	pid_t inner;
@@ -609,9 +593,26 @@ static int change_thread(void *arg, pid_t pid, pid_t tid)
 	return r == -ESRCH || r > 0 ? 0 : r;
 }
 
+static int try_thread(void *arg, pid_t pid, pid_t tid)
+{
+	struct change *c = arg;
+	const int r = change_thread(c, pid, tid);
+
+	if (c->error == 0)
+		c->error = r;
+	return 0;
+}
+
+static int change_threads(const char *cgroup, struct change *c)
+{
+	const int r = tasks_each_thread(cgroup, try_thread, c);
+
+	return r < 0 ? r : c->error;
+}
+
 int calls_repair(const char *cgroup, struct call_waits *w)
 {
-	struct change c = {w, repair_regs, is_in_restartable_call};
+	struct change c = {w, repair_regs, is_in_restartable_call, 0};
 
 	/*
 	 * On this node the time spent frozen counts as waited. After a move it does not, because
@@ -622,14 +623,14 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 	/* Wait until all threads are frozen: a signal wakes a frozen thread for a moment. */
 	if (!cgroup_is_freeze_requested(cgroup) || cgroup_freeze(cgroup, REFREEZE_MS) < 0)
 		return 0;
-	return tasks_each_thread(cgroup, change_thread, &c);
+	return change_threads(cgroup, &c);
 }
 
 int calls_continue_writes(const char *cgroup)
 {
-	struct change c = {&(struct call_waits){0}, continue_write, may_have_short_write};
+	struct change c = {&(struct call_waits){0}, continue_write, may_have_short_write, 0};
 
-	return tasks_each_thread(cgroup, change_thread, &c);
+	return change_threads(cgroup, &c);
 }
 
 int calls_thaw(const char *cgroup, struct call_waits *w)
@@ -646,7 +647,7 @@ int calls_thaw(const char *cgroup, struct call_waits *w)
 
 int calls_shorten(const char *cgroup, struct call_waits *w)
 {
-	struct change c = {w, resume_regs, may_run_handler};
+	struct change c = {w, resume_regs, may_run_handler, 0};
 
-	return tasks_each_thread(cgroup, change_thread, &c);
+	return change_threads(cgroup, &c);
 }

@@ -167,6 +167,7 @@ signalled_during_dump() { # CALL SIGNAL...: starts a job that waits in CALL, ign
 	lab sh -u "$job_user" n1 gcc -o work/quiet/quiet work/quiet/job.c
 	job_start quiet -n n1 -- ./quiet
 	wait_for 20 shown quiet
+	wait_for 20 lab sh n1 sh -c 'grep -Eq "^(7|34) " "/proc/$(pgrep -nx quiet)/syscall"' # poll() or pause()
 	test_number ckpt/frozen-again pause n1
 	lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id quiet)" work/quiet/saved &
 	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.frozen-again.reached

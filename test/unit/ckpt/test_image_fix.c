@@ -60,9 +60,6 @@ struct parts {
 	Image__Regs regs;
 	Image__ThreadCore tc;
 	Image__TaskCore task;
-	Image__SignalQueue q;
-	Image__Siginfo si, *si_list;
-	int32_t info[32];
 };
 
 /* Builds the image of a thread in system call @nr that is about to return @ax. */
@@ -74,8 +71,6 @@ static void make_core(struct parts *p, uint64_t nr, int64_t ax)
 	image__regs__init(&p->regs);
 	image__thread_core__init(&p->tc);
 	image__task_core__init(&p->task);
-	image__signal_queue__init(&p->q);
-	image__siginfo__init(&p->si);
 	p->core.thread_info = &p->ti;
 	p->ti.gpregs = &p->regs;
 	p->core.thread_core = &p->tc;
@@ -84,13 +79,6 @@ static void make_core(struct parts *p, uint64_t nr, int64_t ax)
 	p->regs.ax = (uint64_t)ax;
 	p->regs.orig_ax = nr;
 	p->regs.ip = 0x1000;
-	p->tc.has_blk_sigset = 1;
-	p->si_list = &p->si;
-	p->q.signals = &p->si_list;
-	p->q.n_signals = 1;
-	p->si.has_siginfo = 1;
-	p->si.siginfo.data = (uint8_t *)p->info;
-	p->si.siginfo.len = sizeof(p->info);
 }
 
 static int fix(const struct parts *p, uint8_t **ret, size_t *ret_len)
@@ -160,32 +148,6 @@ static void test_which_calls(void **state)
 	p.regs.has_mode = 1;
 	p.regs.mode = 2;
 	assert_int_equal(fixes(&p), 0);
-}
-
-static void test_pending_signal(void **state)
-{
-	struct parts p;
-
-	/* A handler will run: the program must see EINTR. */
-	make_core(&p, SYS_poll, -EINTR);
-	p.info[0] = 10;
-	p.tc.signals_p = &p.q;
-	assert_int_equal(fixes(&p), 0);
-	p.tc.blk_sigset = 1u << 9;
-	assert_int_equal(fixes(&p), 1);
-	p.tc.signals_p = NULL;
-	p.task.signals_s = &p.q;
-	assert_int_equal(fixes(&p), 1);
-	p.tc.blk_sigset = ~(1ull << 9);
-	assert_int_equal(fixes(&p), 0);
-	/* Invalid signal numbers are ignored. */
-	p.info[0] = 65;
-	assert_int_equal(fixes(&p), 1);
-	p.info[0] = -1;
-	assert_int_equal(fixes(&p), 1);
-	p.info[0] = 10;
-	p.si.siginfo.len = 3;
-	assert_int_equal(fixes(&p), 1);
 }
 
 static void test_parts_missing(void **state)
@@ -360,11 +322,10 @@ static void test_names(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_restarts),       cmocka_unit_test(test_which_calls),
-		cmocka_unit_test(test_pending_signal), cmocka_unit_test(test_parts_missing),
-		cmocka_unit_test(test_timerfd),        cmocka_unit_test(test_inotify),
-		cmocka_unit_test(test_deleted_socket), cmocka_unit_test(test_broken_images),
-		cmocka_unit_test(test_names),
+		cmocka_unit_test(test_restarts),      cmocka_unit_test(test_which_calls),
+		cmocka_unit_test(test_parts_missing), cmocka_unit_test(test_timerfd),
+		cmocka_unit_test(test_inotify),       cmocka_unit_test(test_deleted_socket),
+		cmocka_unit_test(test_broken_images), cmocka_unit_test(test_names),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
