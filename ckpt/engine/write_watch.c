@@ -111,68 +111,75 @@ static void hold_processes(struct watch *w)
 	}
 }
 
-/* Makes the process open a userfaultfd, takes a copy and makes it close its own. */
-static int inject_userfaultfd(pid_t pid)
+/*
+ * Makes the process open a userfaultfd, gives the worker a copy and makes it close its own. Fails
+ * only if the process has been left changed.
+ */
+static int pass_userfaultfd(struct engine *en, pid_t pid, bool shared)
 {
 	const long flags = O_CLOEXEC | O_NONBLOCK | UFFD_USER_MODE_ONLY;
+	_cleanup_fd_ int fd = -1;
 	struct injection in;
-	int fd;
+	int r;
 
 	if (inject_begin(&in, pid, pid, PTRACE_O_EXITKILL) < 0)
-		return -ENOTSUP;
+		return 0;
 	fd = inject_take_fd(&in, pid, inject_call(&in, SYS_userfaultfd, flags, 0, 0, 0));
-	(void)inject_end(&in);
-	return fd;
-}
-
-static void pass_userfaultfd(struct engine *en, pid_t pid, bool shared)
-{
-	_cleanup_fd_ int fd = inject_userfaultfd(pid);
-
-	if (fd >= 0)
+	r = inject_end(&in);
+	if (r == 0 && fd >= 0)
 		(void)engine_watch(en, pid, fd, shared);
+	return r == -ESRCH ? 0 : r;
 }
 
-static void watch_processes(struct engine *en, const char *cgroup, struct call_waits *waits,
-			    pid_t only, bool shared)
+static void keep_first(int *first, int r)
+{
+	if (*first == 0)
+		*first = r;
+}
+
+static int watch_processes(struct engine *en, const char *cgroup, struct call_waits *waits,
+			   pid_t only, bool shared)
 {
 	struct watch w = {.shares = shared};
+	int r;
 
 	if (choose_processes(&w, cgroup, only) < 0 || !w.count)
-		return;
+		return 0;
 	/* The job may have forked since the first choice. */
 	if (calls_freeze(cgroup, waits, PAUSE_MS) < 0 ||
-	    (w.shares && choose_processes(&w, cgroup, only) < 0)) {
-		(void)calls_thaw(cgroup, waits);
-		return;
-	}
-	(void)calls_repair(cgroup, waits);
+	    (w.shares && choose_processes(&w, cgroup, only) < 0))
+		return calls_thaw(cgroup, waits);
+	r = calls_repair(cgroup, waits);
 	hold_processes(&w);
-	(void)cgroup_thaw(cgroup);
+	keep_first(&r, cgroup_thaw(cgroup));
 	waits->thawed_ms = clock_ms();
-	for (size_t i = 0; w.shares && i < w.count; i++)
+	/* A call that is injected into a frozen process would never end. */
+	for (size_t i = 0; r == 0 && w.shares && i < w.count; i++)
 		if (w.list[i].for_shared)
-			pass_userfaultfd(en, w.list[i].pid, true);
+			r = pass_userfaultfd(en, w.list[i].pid, true);
 	for (size_t i = 0; i < w.count; i++) {
-		if (w.list[i].for_private)
-			pass_userfaultfd(en, w.list[i].pid, false);
-		(void)thread_stops_release(&w.list[i].threads);
+		if (r == 0 && w.list[i].for_private)
+			r = pass_userfaultfd(en, w.list[i].pid, false);
+		keep_first(&r, thread_stops_release(&w.list[i].threads));
 	}
+	return r;
 }
 
-void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits, bool shared)
+int write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits, bool shared)
 {
-	watch_processes(en, cgroup, waits, 0, shared);
+	return watch_processes(en, cgroup, waits, 0, shared);
 }
 
 /* ------------------------------------------------------------------ pauses */
 
-void write_watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits,
-		       pid_t unwatched)
+int write_watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits,
+		      pid_t unwatched)
 {
-	if (unwatched)
-		watch_processes(en, cgroup, waits, unwatched, false);
-	engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
+	const int r = unwatched ? watch_processes(en, cgroup, waits, unwatched, false) : 0;
+
+	if (r == 0)
+		engine_paused(en, calls_freeze(cgroup, waits, PAUSE_MS) == 0);
+	return r;
 }
 
 int write_watch_resume(const char *cgroup, struct call_waits *waits)

@@ -16,18 +16,18 @@ struct engine;
 /*
  * Gives the worker a userfaultfd of each large process, and with @shared one of each process with
  * much anonymous shared memory; call it before engine_copy(). For other processes, and wherever
- * this fails, the worker compares page hashes.
+ * this fails, the worker compares page hashes. Returns a negative errno only if the job could not
+ * be put back as it was.
  */
-void write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits,
-		       bool shared);
+int write_watch_begin(struct engine *en, const char *cgroup, struct call_waits *waits, bool shared);
 
 /*
  * Answers ENGINE_PAUSE by freezing the job. The caller calls write_watch_resume() after
  * ENGINE_GO_ON or when the worker ends. First gives the worker a userfaultfd of process @unwatched,
- * unless that is 0.
+ * unless that is 0. Returns the same as write_watch_begin(), and gives no answer on failure.
  */
-void write_watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits,
-		       pid_t unwatched);
+int write_watch_pause(struct engine *en, const char *cgroup, struct call_waits *waits,
+		      pid_t unwatched);
 /* Thaws the job after write_watch_pause(). Returns 0 or a negative errno. */
 int write_watch_resume(const char *cgroup, struct call_waits *waits);
 

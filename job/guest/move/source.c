@@ -397,11 +397,19 @@ static struct engine_dump describe_dump(const struct job_copy *c)
 	};
 }
 
+static void fail_watch(struct guest *g, int r)
+{
+	struct err e = {0};
+
+	err_sys(&e, r, "cannot resume the job cleanly after a pause");
+	GUEST_STEP(g, FAILED, .text = e.text);
+}
+
 static void copy_memory(struct guest *g, const struct guest_event *ev)
 {
 	struct engine_dump d = describe_dump(&g->copy);
 	struct err e = {0};
-	int r;
+	int r = 0;
 
 	move_note_step("criu is ready");
 	d.bandwidth_mbit = source.to.bandwidth;
@@ -409,10 +417,14 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.urgent = source.to.urgent;
 	d.stream_version = source.to.stream_version;
 	d.may_stash = source.to.may_stash || source.to.stream_version >= 5;
-	d.store_fd = store_process_take_stream(g->store);
 	if (source.to.takes_pages && !d.parks && !awaits_memory(&g->copy))
-		write_watch_begin(move_engine(), g->copy.cgroup, &source.waits,
-				  d.stream_version >= 5);
+		r = write_watch_begin(move_engine(), g->copy.cgroup, &source.waits,
+				      d.stream_version >= 5);
+	if (r < 0) {
+		fail_watch(g, r);
+		return;
+	}
+	d.store_fd = store_process_take_stream(g->store);
 	move_follow_copy(g);
 	r = engine_copy(move_engine(), &d, source.to.takes_pages);
 	fd_close(d.store_fd);
@@ -425,9 +437,11 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 static void pause_job(struct guest *g, const struct guest_event *ev)
 {
 	const struct engine_event *request = ev->detail;
+	const int r = write_watch_pause(move_engine(), g->copy.cgroup, &source.waits,
+					awaits_memory(&g->copy) ? 0 : request->pid);
 
-	write_watch_pause(move_engine(), g->copy.cgroup, &source.waits,
-			  awaits_memory(&g->copy) ? 0 : request->pid);
+	if (r < 0)
+		fail_watch(g, r);
 }
 
 static void unpause_job(struct guest *g, const struct guest_event *ev)
@@ -949,8 +963,10 @@ static void undo_dump(struct guest *g)
 	if (own_settings_put_back(&source.settings, g->copy.cgroup, FREEZE_MS) < 0)
 		daemon_tell_user(g->daemon, "a process may have stopped ignoring SIGTRAP");
 	/* criu has put waiting threads before their calls, where a signal would not end those. */
-	if (source.has_begun_dump)
-		(void)calls_shorten(g->copy.cgroup, &(struct call_waits){0});
+	if (source.has_begun_dump && calls_shorten(g->copy.cgroup, &(struct call_waits){0}) < 0)
+		daemon_tell_user(g->daemon,
+				 "a thread could not be put back into its system call, so "
+				 "a signal from the time of the dump may not wake it");
 	source.has_begun_dump = false;
 }
 
