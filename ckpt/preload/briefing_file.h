@@ -33,6 +33,7 @@ enum briefing_report {
 	BRIEFING_TAR = 8,          /* tar runs with the user's rights */
 	BRIEFING_DROPS_WATCH = 16, /* a restore has left out a watch: see file_watches.c */
 	BRIEFING_NEEDS_WATCH = 32, /* it has failed at one that the job waits for */
+	BRIEFING_SIGNALLED = 64,   /* a SIGSTOP or SIGTRAP has met the code of a dump */
 };
 
 enum briefing_task {

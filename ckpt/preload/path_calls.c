@@ -19,6 +19,7 @@
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/dump/hide_carried.h"
 #include "ckpt/preload/dump/hide_relayed.h"
+#include "ckpt/preload/dump/interference.h"
 #include "ckpt/preload/file_owner.h"
 #include "ckpt/preload/graft.h"
 #include "ckpt/preload/hide_mounts.h"
@@ -65,6 +66,8 @@ static int open_file(int dir, const char *path, int flags, mode_t mode)
 		worker_files_note(dir, path);
 	if (hide_carried_info)
 		fd = hide_carried_info(fd, path);
+	if (interference_edit_status)
+		fd = interference_edit_status(fd, path);
 	return graft_into(hide_mounts_in(worker_files_replace_smaps(fd, path), dir, path), path);
 }
 

@@ -20,6 +20,7 @@
 #include <unistd.h>
 #include <linux/rseq.h>
 
+#include "ckpt/process/outside_signals.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/array.h"
@@ -38,7 +39,7 @@
 #define CS_32BIT 0x23
 #define CS_64BIT 0x33
 #define I386_RT_SIGACTION 174
-#define CALL_STOP (SIGTRAP | 0x80)
+#define EVENT_STOP (PTRACE_EVENT_STOP << 8)
 #define ENTRY_TRIES 10
 #define ENTRY_NAP_MAX_USEC 150000 /* the naps add up to three times as much */
 
@@ -195,21 +196,33 @@ int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long optio
 	return inject_begin_64(in, inject_find_site(pid), tid, options);
 }
 
-/* Runs the thread for one instruction, or until it stops for another reason. */
-static int single_step(struct injection *in)
+/* Like thread_wait(), but returns EVENT_STOP alone for each stop or continuation of the process. */
+static int await_stop(struct injection *in)
 {
-	int stop;
+	const int stop = thread_wait(in->tid);
 
-	if (ptrace(PTRACE_SINGLESTEP, in->tid, NULL, NULL) < 0)
-		return -errno;
-	FAIL_POINT("ckpt/injected");
-	stop = thread_wait(in->tid);
-	/*
-	 * SIGSTOP cannot be blocked. Without a ptrace event in the status, it has not stopped the
-	 * process yet.
-	 */
-	in->sigstop_pending |= stop == SIGSTOP;
-	return stop < 0 ? stop : 0;
+	if (stop == SIGSTOP)
+		return thread_interrupt(in->tid, SIGSTOP) < 0 ? -ESRCH : EVENT_STOP;
+	(void)outside_trap_hold(in->tid, stop, &in->held_trap);
+	return stop >> 8 == PTRACE_EVENT_STOP ? EVENT_STOP : stop;
+}
+
+/*
+ * Runs the thread for the instruction at @from, unless it stops first, and gets its registers. An
+ * EVENT_STOP after the instruction leaves the step's trap pending, which would kill the job.
+ */
+static int single_step(struct injection *in, uint64_t from, struct user_regs_struct *ret)
+{
+	int stop, r;
+
+	do {
+		if (ptrace(PTRACE_SINGLESTEP, in->tid, NULL, NULL) < 0)
+			return -errno;
+		FAIL_POINT("ckpt/injected");
+		stop = await_stop(in);
+		r = stop < 0 ? stop : get_any_regs(in->tid, ret);
+	} while (r == 0 && stop == EVENT_STOP && ret->rip != from);
+	return r;
 }
 
 static struct user_regs_struct call_registers(const struct injection *in, long nr, const long *args)
@@ -244,9 +257,7 @@ long inject_call(struct injection *in, long nr, long a, long b, long c, long d)
 	for (int i = 0; e == 0 && i < STEPS_MAX; i++) {
 		e = thread_set_regs(in->tid, &call);
 		if (e == 0)
-			e = single_step(in);
-		if (e == 0)
-			e = get_any_regs(in->tid, &r);
+			e = single_step(in, call.rip, &r);
 		if (e < 0 || r.rip == call.rip)
 			continue;
 		if (r.rip != call.rip + SYSCALL_INSN_LEN || (long)r.orig_rax != nr)
@@ -317,7 +328,6 @@ uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len)
 static int run_to_call(struct injection *in)
 {
 	siginfo_t si = {0};
-	int stop;
 
 	if (ptrace(PTRACE_SYSCALL, in->tid, NULL, NULL) < 0)
 		return -errno;
@@ -328,9 +338,7 @@ static int run_to_call(struct injection *in)
 	}
 	if (!si.si_pid)
 		(void)ptrace(PTRACE_INTERRUPT, in->tid, NULL, NULL);
-	stop = thread_wait(in->tid);
-	in->sigstop_pending |= stop == SIGSTOP;
-	return stop;
+	return await_stop(in);
 }
 
 /*
@@ -400,9 +408,12 @@ int inject_end(struct injection *in)
 	if (in->rseq_cs_address && in->saved_rseq_cs &&
 	    ptrace(PTRACE_POKEDATA, in->tid, in->rseq_cs_address, in->saved_rseq_cs) < 0)
 		m = -errno;
-	if (in->sigstop_pending && kill(in->tid, SIGSTOP) < 0)
-		m = -errno;
 	if (r == 0)
-		r = ignored;
-	return r < 0 ? r : m;
+		r = m;
+	if (r == -ESRCH)
+		return r;
+	outside_trap_return(in->tid, &in->held_trap);
+	if (r < 0)
+		(void)kill(in->tid, SIGKILL);
+	return r < 0 ? r : ignored;
 }

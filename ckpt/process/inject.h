@@ -11,6 +11,7 @@
 #ifndef MOSIX_CKPT_PROCESS_INJECT_H
 #define MOSIX_CKPT_PROCESS_INJECT_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -40,7 +41,7 @@ struct injection {
 	uint64_t rseq_cs_address; /* of the thread's rseq_cs field (rseq(2)), or 0 */
 	uint64_t saved_rseq_cs;   /* the value of that field */
 	uint64_t stack_pointer;
-	bool sigstop_pending;    /* a SIGSTOP arrived, which inject_end() sends again */
+	siginfo_t held_trap;     /* see outside_signals.h */
 	uint64_t saved_regs[27]; /* struct user_regs_struct */
 };
 
@@ -69,7 +70,10 @@ int inject_take_fd(struct injection *in, pid_t pid, long number);
 int inject_swap(pid_t pid, uint64_t address, void *buf, size_t len);
 /* Returns an address on a stack of the process at which inject_swap() can put @len bytes, or 0. */
 uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len);
-/* Restores the thread's saved state. Returns 0 or a negative errno. */
+/*
+ * Restores the thread's saved state, and kills a process that would run on without it. Returns 0 or
+ * a negative errno.
+ */
 int inject_end(struct injection *in);
 
 struct user_regs_struct;

@@ -9,42 +9,11 @@
 #include <stdlib.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
-#include <time.h>
 
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/fail_point.h"
 #include "common/system/cgroup.h"
-#include "common/system/proc.h"
-
-#define STOP_TICKS 20000 /* of 100 us each */
-
-static bool is_stopped(pid_t tid)
-{
-	struct proc_stat st;
-
-	return proc_stat(tid, &st) == 0 && st.state == 'T';
-}
-
-/*
- * Waits until a thread that a signal had stopped is stopped again: after a detach it runs briefly.
- * If criu seized it just then, the interrupt and the stop would merge into one event, and criu
- * would wait for ever for the second one.
- */
-static int wait_stopped(pid_t tid)
-{
-	const struct timespec tick = {.tv_nsec = 100000};
-	struct proc_stat st;
-	int r;
-
-	for (int i = 0; i < STOP_TICKS; i++) {
-		r = proc_stat(tid, &st);
-		if (r < 0 || st.state == 'T')
-			return r;
-		nanosleep(&tick, NULL);
-	}
-	return -ETIMEDOUT;
-}
 
 /*
  * Must not wait for an exit: the kernel reports that of a main thread only after the caller has
@@ -63,15 +32,11 @@ int thread_wait(pid_t tid)
 	return si.si_status;
 }
 
-/*
- * Interrupts a seized thread and waits until it has stopped for that reason. A signal may stop it
- * first; the thread takes that signal now, because a detach would discard it.
- */
-static int interrupt_thread(pid_t tid)
+int thread_interrupt(pid_t tid, int signal)
 {
 	int stop;
 
-	for (long sig = 0;; sig = stop) {
+	for (long sig = signal;; sig = stop) {
 		/* Any stop cancels a pending interrupt, so ask again before the thread continues.
 		 */
 		if (ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ||
@@ -89,12 +54,12 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 {
 	int r;
 
-	*t = (struct thread_stop){tid, is_stopped(tid)};
+	*t = (struct thread_stop){tid};
 	if (tasks_has_vfork_child(tid))
 		return -EBUSY;
 	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
 		return -errno;
-	r = interrupt_thread(tid);
+	r = thread_interrupt(tid, 0);
 	if (r < 0)
 		ptrace(PTRACE_DETACH, tid, NULL, NULL);
 	return r;
@@ -102,8 +67,7 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 
 int thread_release(const struct thread_stop *t)
 {
-	ptrace(PTRACE_DETACH, t->tid, NULL, NULL);
-	return t->was_stopped ? wait_stopped(t->tid) : 0;
+	return ptrace(PTRACE_DETACH, t->tid, NULL, NULL) < 0 && errno != ESRCH ? -errno : 0;
 }
 
 int thread_stops_add(struct thread_stops *s, pid_t tid)

@@ -9,13 +9,16 @@
 #ifndef MOSIX_CKPT_PROCESS_THREAD_STOP_H
 #define MOSIX_CKPT_PROCESS_THREAD_STOP_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
+/* The stop at the entry or exit of a call, with PTRACE_O_TRACESYSGOOD. */
+#define CALL_STOP (SIGTRAP | 0x80)
+
 struct thread_stop {
 	pid_t tid;
-	bool was_stopped; /* by a signal */
 };
 
 /*
@@ -29,6 +32,11 @@ int thread_stop(struct thread_stop *t, pid_t tid);
  * eight bits, or -ESRCH if the thread has died.
  */
 int thread_wait(pid_t tid);
+/*
+ * Interrupts a seized thread, which runs or has stopped for @signal, and waits until it has stopped
+ * for the interrupt. It takes that signal and any that stops it first; a detach would discard them.
+ */
+int thread_interrupt(pid_t tid, int signal);
 /* Detaches from the thread. Returns 0 or a negative errno. */
 int thread_release(const struct thread_stop *t);
 

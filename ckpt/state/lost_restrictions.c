@@ -141,7 +141,8 @@ static int check_landlock(struct search *s, struct injection *in)
 		return r;
 	r = count_free_layers(&probe, s->pid);
 	(void)inject_call(&probe, is_32bit ? I386_EXIT : SYS_exit, 0, 0, 0, 0);
-	in->sigstop_pending |= probe.sigstop_pending;
+	if (probe.held_trap.si_signo)
+		in->held_trap = probe.held_trap;
 	if (r >= 0 && r != LAYERS_MAX && r < FORMER_LAYERS_MAX)
 		s->found = "Landlock";
 	return r < 0 ? r : 0;

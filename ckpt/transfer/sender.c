@@ -240,10 +240,13 @@ static int announce_file(struct xfer_sender *x, uint32_t id)
 	return 1;
 }
 
-/* Frees the sent part of a file, so that images do not take memory at both ends. */
+/*
+ * Frees the sent part of a file, so that images do not take memory at both ends. Those of threads
+ * stay for late_signals_check().
+ */
 static void free_sent_part(struct file *f)
 {
-	if (f->sent - f->punched < PUNCH_STEP)
+	if (f->sent - f->punched < PUNCH_STEP || strncmp(f->name, "core-", strlen("core-")) == 0)
 		return;
 	fallocate(f->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)f->punched,
 		  (off_t)(f->sent - f->punched));

@@ -27,7 +27,7 @@
 #include "ckpt/sockets/inner_connections.h"
 #include "ckpt/sockets/name_service.h"
 #include "ckpt/sockets/named_sockets.h"
-#include "ckpt/time/expired_timers.h"
+#include "ckpt/state/late_signals.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/extra_state.h"
 #include "common/cleanup.h"
@@ -146,7 +146,11 @@ static int on_post_dump(struct source *s)
 	if (r == 0)
 		r = saved_rights_check(s->rights, s->images_fd, &s->err);
 	if (r == 0)
-		r = expired_timers_rearm(s->cmd->cgroup, s->images_fd, s->begun_ms, &s->err);
+		r = late_signals_rearm_timers(s->cmd->cgroup, s->images_fd, s->begun_ms, &s->err);
+	/* The images may have such a signal in a queue, from which criu cannot restore it. */
+	if (r == 0 && briefing_has(s->w->briefing, BRIEFING_SIGNALLED))
+		r = err_set(&s->err, -EAGAIN,
+			    "the job got SIGSTOP or SIGTRAP while it was saved: try again");
 	if (r == 0 && s->cmd->checkpoint)
 		r = source_send_files(s);
 	if (r < 0)
@@ -362,11 +366,22 @@ static int on_guest(struct source *s)
 
 enum { POLL_GUEST, POLL_CRIU, POLL_NET, POLL_COUNT };
 
+/* Fails if the images cannot replace the job. It is the last moment at which the job can stay. */
+static int check_unchanged(struct source *s)
+{
+	const int r = count_processes(s);
+
+	return r < 0 ? r : late_signals_check(s->cmd->cgroup, s->images_fd, s->begun_ms, &s->err);
+}
+
 static int on_net(struct source *s)
 {
-	const int r = source_on_net(s);
+	int r = source_on_net(s);
 
 	if (r <= 0)
+		return r;
+	r = !s->cmd->checkpoint || s->cmd->parks ? check_unchanged(s) : 0;
+	if (r < 0)
 		return r;
 	return worker_tell(s->w, ENGINE_DUMPED,
 			   copier_bytes(s->copier) + xfer_sender_bytes(s->sender), 0);

@@ -440,6 +440,24 @@ for fault in n1:split.converting $(in_campaign n1:{source.frozen,daemon.move.com
 	try "and so does its descendant after one at $fault" crashes "${fault%:*}" "${fault#*:}" "$descendant"
 done
 
+signalled_in_dump() {
+	lab sh n1 sh -c 'mkdir -p /run/mosix-fail; echo pause >/run/mosix-fail/ckpt.seized'
+	gives $'SIGCONT SIGTRAP\n0' <<-'SH' &
+		spread python3 - <<-'PY'
+		import os, signal, work
+		if os.fork(): print(os.wait()[1]); exit()
+		got = []
+		for s in signal.SIGCONT, signal.SIGTRAP: signal.signal(s, lambda n, _: got.append(signal.Signals(n).name))
+		with open("/proc/self/comm", "w") as name: name.write("leaver")
+		work.leave(); print(*sorted(got))
+		PY
+	SH
+	wait_for 10 lab sh n1 test -e /run/mosix-fail/ckpt.seized.reached
+	lab sh n1 sh -ec 'for s in STOP CONT TRAP; do pkill -$s -x leaver; done; rm /run/mosix-fail/ckpt.seized*'
+	wait $!
+}
+try "signals that arrive during the dump of a split reach the process once" signalled_in_dump
+
 # The stopped guest of the root learns of the commit only after home has forgotten the job. It cannot try again, so
 # no process of the tree may end meanwhile: a pending SIGCHLD would abort the split. That guest would hold a kill().
 killed_after_commit() {

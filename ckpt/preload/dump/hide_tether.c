@@ -13,7 +13,7 @@
 #include <sys/ptrace.h>
 #include <linux/seccomp.h>
 
-#include "ckpt/preload/dump/other_deaths.h"
+#include "ckpt/preload/dump/interference.h"
 #include "ckpt/preload/hide_pages.h"
 #include "ckpt/process/tether_mark.h"
 
@@ -72,6 +72,7 @@ long ptrace(enum __ptrace_request request, ...)
 	void *data;
 	va_list ap;
 	pid_t pid;
+	long r;
 
 	va_start(ap, request);
 	pid = va_arg(ap, pid_t);
@@ -86,6 +87,8 @@ long ptrace(enum __ptrace_request request, ...)
 		errno = ECANCELED;
 		return -1;
 	}
-	other_deaths_note_request(request, pid);
-	return real_ptrace(request, pid, address, data);
+	r = interference_admits(request, pid) ? real_ptrace(request, pid, address, data) : 0;
+	if (r == 0 && request == PTRACE_GETSIGINFO)
+		interference_edit_stop(pid, data);
+	return r;
 }

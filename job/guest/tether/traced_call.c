@@ -28,7 +28,6 @@
 #define STOP_SECONDS 3 /* a thread may be frozen before it stops */
 #define RED_ZONE 128
 #define INTERRUPT_STOP (SIGTRAP | PTRACE_EVENT_STOP << 8)
-#define CALL_STOP (SIGTRAP | 0x80)
 
 bool traced_call_end_wait(const struct traced_call *c, int result, uint32_t flags)
 {

@@ -16,6 +16,8 @@
 #include "ckpt/memory/wiped_areas.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/thread_stop.h"
+#include "common/cleanup.h"
+#include "common/number.h"
 #include "common/system/proc.h"
 #include "test/unit/harness.h"
 
@@ -57,6 +59,55 @@ static void sigstop_during_injection_is_kept(void **state)
 	assert_int_equal(waitpid(pid, &status, WUNTRACED), pid);
 	assert_true(WIFSTOPPED(status));
 	end(pid);
+}
+
+/* Makes the process send itself these signals, and expects that it then runs. */
+static void send_during_calls(int first, int second)
+{
+	struct thread_stop t;
+	struct injection in;
+	pid_t pid = start();
+	int status;
+
+	assert_int_equal(thread_stop(&t, pid), 0);
+	assert_int_equal(inject_begin(&in, pid, pid, PTRACE_O_EXITKILL), 0);
+	assert_int_equal(inject_call(&in, SYS_kill, pid, first, 0, 0), 0);
+	assert_int_equal(inject_call(&in, SYS_kill, pid, second, 0, 0), 0);
+	assert_int_equal(inject_end(&in), 0);
+	assert_int_equal(thread_release(&t), 0);
+	assert_int_equal(kill(pid, SIGPWR), 0);
+	assert_int_equal(waitpid(pid, &status, WUNTRACED), pid);
+	assert_int_equal(status, SIGPWR);
+}
+
+static void sigcont_during_a_call_leaves_no_trap(void **state)
+{
+	send_during_calls(0, SIGCONT);
+}
+
+static void sigcont_ends_an_earlier_sigstop(void **state)
+{
+	send_during_calls(SIGSTOP, SIGCONT);
+}
+
+static void sigtrap_during_injection_is_kept(void **state)
+{
+	_cleanup_free_ char *text = NULL;
+	struct thread_stop t;
+	int status;
+	pid_t pid;
+
+	assert_ptr_not_equal(signal(SIGTRAP, _exit), SIG_ERR);
+	pid = start();
+	assert_ptr_not_equal(signal(SIGTRAP, SIG_DFL), SIG_ERR);
+	assert_int_equal(thread_stop(&t, pid), 0);
+	assert_int_equal(kill(pid, SIGTRAP), 0);
+	ask_for_its_pid(pid);
+	assert_int_equal(proc_read(pid, "status", &text), 0);
+	assert_int_equal(number_after(text, "\nShdPnd:", 16), 1 << (SIGTRAP - 1));
+	assert_int_equal(thread_release(&t), 0);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, W_EXITCODE(SIGTRAP, 0));
 }
 
 static void stopped_stays_stopped(void **state)
@@ -338,6 +389,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(sigstop_during_injection_is_kept),
+		cmocka_unit_test(sigcont_during_a_call_leaves_no_trap),
+		cmocka_unit_test(sigcont_ends_an_earlier_sigstop),
+		cmocka_unit_test(sigtrap_during_injection_is_kept),
 		cmocka_unit_test(stopped_stays_stopped),
 		cmocka_unit_test(ignored_trap_stays_ignored),
 		cmocka_unit_test(dispatched_calls_are_refused),
@@ -347,6 +401,7 @@ int main(void)
 		cmocka_unit_test(vfork_parent_is_refused),
 		cmocka_unit_test(vfork_parent_of_many_children_is_refused),
 		cmocka_unit_test_setup(sigstop_during_injection_is_kept, ignore_trap),
+		cmocka_unit_test_setup(sigcont_ends_an_earlier_sigstop, ignore_trap),
 		cmocka_unit_test_setup(stopped_stays_stopped, ignore_trap),
 		cmocka_unit_test_setup(rseq_cannot_divert_a_call, ignore_trap),
 		cmocka_unit_test_setup(signal_during_stop_is_delivered, ignore_trap),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Compares the pending signals of a job with its images. See expired_timers.h. */
-#include "ckpt/time/expired_timers.h"
+/* Compares the pending signals of a job with its images. See late_signals.h. */
+#include "ckpt/state/late_signals.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -18,6 +18,7 @@
 #include "common/system/proc.h"
 
 #define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal) - 1))
+#define TASK_STOPPED 3u
 
 /* The signals of a process, or of one thread. */
 struct queue {
@@ -25,6 +26,7 @@ struct queue {
 	int64_t begun_ms;
 	pid_t thread;     /* in the job's namespace; 0: the process */
 	uint64_t unsaved; /* pending, but not in the image */
+	int (*check)(struct queue *q, pid_t pid, pid_t tid);
 };
 
 static int drop_saved_signals(ProtobufCMessage *entry, void *arg)
@@ -32,6 +34,7 @@ static int drop_saved_signals(ProtobufCMessage *entry, void *arg)
 	const Image__Core *core = (const Image__Core *)entry;
 	const Image__SignalQueue *saved = NULL;
 	struct queue *q = arg;
+	const uint64_t cont = q->unsaved & SIGNAL_BIT(SIGCONT);
 	int signal;
 
 	if (q->thread && core->thread_core)
@@ -45,6 +48,9 @@ static int drop_saved_signals(ProtobufCMessage *entry, void *arg)
 		if (signal > 0 && signal < NSIG)
 			q->unsaved &= ~SIGNAL_BIT(signal);
 	}
+	/* criu notes the stop before it saves the signals, and its restore discards a SIGCONT. */
+	if (core->tc && core->tc->task_state == TASK_STOPPED)
+		q->unsaved |= cont;
 	return 0;
 }
 
@@ -121,6 +127,26 @@ static int rearm_senders(ProtobufCMessage *entry, void *arg)
 	return changed;
 }
 
+static int drop_timer_signals(ProtobufCMessage *entry, void *arg)
+{
+	const Image__TaskCore *task = ((Image__Core *)entry)->tc;
+	const Image__Timers *timers = task ? task->timers : NULL;
+	struct queue *q = arg;
+
+	if (!timers)
+		return 0;
+	if (timers->real && is_due(q, seconds_of(timers->real->vsec, timers->real->vusec * 1000)))
+		q->unsaved &= ~SIGNAL_BIT(SIGALRM);
+	for (size_t i = 0; i < timers->n_posix; i++) {
+		const Image__PosixTimer *t = timers->posix[i];
+
+		if (t->signal > 0 && t->signal < NSIG && t->thread == q->thread &&
+		    is_due(q, seconds_of(t->vsec, t->vnsec)))
+			q->unsaved &= ~SIGNAL_BIT(t->signal);
+	}
+	return 0;
+}
+
 static int edit_core(struct queue *q, pid_t tid, image_editor *fn)
 {
 	char name[IMAGE_NAME_MAX];
@@ -131,10 +157,26 @@ static int edit_core(struct queue *q, pid_t tid, image_editor *fn)
 		return 0;
 	snprintf(name, sizeof(name), "core-%d.img", (int)inner);
 	r = image_edit(q->images, name, IMAGE_MAGIC_CORE, &image__core__descriptor, fn, q);
-	return r == -ENOENT ? 0 : r; /* a split saves its mosix-init under another number */
+	if (r != -ENOENT)
+		return r;
+	q->unsaved = 0; /* a split saves its mosix-init under another number */
+	return 0;
 }
 
-static int check_queue(struct queue *q, pid_t pid, pid_t tid)
+/* Returns a signal that the images lack, 0, or a negative errno. */
+static int find_late_signal(struct queue *q, pid_t pid, pid_t tid)
+{
+	int r;
+
+	/* These measure CPU time, which only criu's code has used. */
+	q->unsaved &= ~(SIGNAL_BIT(SIGPROF) | SIGNAL_BIT(SIGVTALRM));
+	r = edit_core(q, tid, drop_saved_signals);
+	if (r == 0)
+		r = edit_core(q, pid, drop_timer_signals);
+	return r < 0 ? r : ffsll((long long)q->unsaved);
+}
+
+static int rearm_queue(struct queue *q, pid_t pid, pid_t tid)
 {
 	const int r = edit_core(q, tid, drop_saved_signals);
 
@@ -152,16 +194,27 @@ static int check_thread(void *arg, pid_t pid, pid_t tid)
 	own.unsaved = number_after(status, "\nSigPnd:", 16);
 	shared.unsaved = number_after(status, "\nShdPnd:", 16);
 	if (own.unsaved && proc_ns_pid(tid, &own.thread) == 0)
-		r = check_queue(&own, pid, tid);
-	return r == 0 && tid == pid ? check_queue(&shared, pid, tid) : r;
+		r = own.check(&own, pid, tid);
+	return r == 0 && tid == pid ? shared.check(&shared, pid, tid) : r;
 }
 
-int expired_timers_rearm(const char *cgroup, int images, int64_t begun_ms, struct err *e)
+int late_signals_rearm_timers(const char *cgroup, int images, int64_t begun_ms, struct err *e)
 {
-	struct queue q = {.images = images, .begun_ms = begun_ms};
+	struct queue q = {.images = images, .begun_ms = begun_ms, .check = rearm_queue};
 	const int r = tasks_each_thread(cgroup, check_thread, &q);
 
 	if (r == -EAGAIN)
 		return err_set(e, r, "A timer of the job expired while criu saved it: try again.");
 	return r < 0 ? err_sys(e, r, "Cannot check the job's timers") : 0;
+}
+
+int late_signals_check(const char *cgroup, int images, int64_t begun_ms, struct err *e)
+{
+	struct queue q = {.images = images, .begun_ms = begun_ms, .check = find_late_signal};
+	const int r = tasks_each_thread(cgroup, check_thread, &q);
+
+	if (r > 0)
+		return err_set(e, -EAGAIN, "the job got signal %d while it was saved: try again",
+			       r);
+	return r < 0 ? err_sys(e, r, "cannot check the job's signals") : 0;
 }

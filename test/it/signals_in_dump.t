@@ -1,0 +1,165 @@
+#!/bin/bash
+# Checks that a move, a checkpoint and parking neither lose nor make up a signal, a stop or an EINTR. The signals go
+# straight to the process, so that no guest holds them back.
+# wide: stopped jobs with pending signals, and signals that arrive during a dump
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+lab_need 2
+unbalanced
+needs_fail_points
+
+prepare() {
+	job_dir program
+	lab push n1 "$test_dir/../payload/waiter.c" "$job_base/work/program/waiter.c"
+	lab sh -u "$job_user" n1 gcc -D_GNU_SOURCE -pthread -o work/program/waiter work/program/waiter.c
+}
+try_or_end "the program is built" prepare
+
+# process COMMAND [ARGUMENT...]: runs a shell command on the job's node, with the process in $pid
+find_process='pid=$(pgrep -nx waiter)'
+process() { lab sh "n$(job_field waiter node)" bash -ec "$find_process; $1" bash "${@:2}"; }
+send() { process 'for signal; do kill -"$signal" "$pid"; done' "$@"; }
+is_stopped() { process '[ "$(cat /proc/"$pid"/task/*/status | grep -c "^State:.T")" = 2 ]'; }
+is_waiting() { process 'grep -q "^State:.S" "/proc/$pid/status"; grep -Eq "^(7|219) " "/proc/$pid/syscall"'; }
+# has_said WORDS: the job waits again, and has printed these
+has_said() { is_waiting && assert_eq "$(lab sh n1 sort "$job_base/work/waiter/out" | xargs)" "$1"; }
+
+# Below a shell, its stops do not stop mosix-run.
+start() { # SIGNAL...: those that it catches
+	job_dir waiter
+	trap 'lab sh n1 sh -c "rm -rf /run/mosix-fail; mosixctl kill -KILL $job || true"; lab sh n2 rm -rf /run/mosix-fail
+		wait_for 10 fails job_id waiter' EXIT
+	job_start waiter -n n1 -- "sh -c '../program/waiter $(kill -l "$@" | xargs); exit \$?'"
+	job=$(job_id waiter)
+	wait_for 10 is_waiting
+}
+stop() { # [SIGNAL]
+	send "${1:-STOP}"
+	wait_for 10 is_stopped
+}
+continues_with() { # WORDS
+	wait_for 10 is_stopped
+	assert_eq "$(job_lines waiter)" 0 "lines while it is stopped"
+	send CONT
+	wait_for 10 has_said "$1"
+}
+
+move() { lab sh n1 mosixctl migrate "$job" n2; }
+save() { lab sh -u "$job_user" n1 mosixctl checkpoint "$job" work/waiter/saved; }
+park() {
+	lab sh n1 mosixctl park "$job" && lab sh n1 mosixctl continue "$job" && wait_for 20 process true
+}
+restore() {
+	save
+	lab sh n1 mosixctl kill -KILL "$job"
+	wait_for 10 job_ended waiter
+	lab sh -u "$job_user" n1 sh -c 'cd work/waiter; mosix-run --restore saved >>out 2>>err </dev/null' &
+	wait_for 20 is_stopped
+	job=$(job_id waiter)
+}
+
+# The second SIGSTOP stays pending.
+keeps_pending() { # ACTION
+	start USR1 CHLD RTMIN
+	stop
+	send STOP USR1 CHLD RTMIN RTMIN
+	"$1"
+	continues_with 'CHLD RT RT USR1 woken'
+}
+for action in move save restore park; do
+	try "a stopped job keeps its pending signals: $action" keeps_pending $action
+done
+
+stays_until_continued() { # SIGNAL
+	start USR1
+	stop "$1"
+	send TSTP TERM
+	move
+	wait_for 10 is_stopped
+	send CONT
+	wait_for 10 job_ended waiter
+	assert_eq "$(lab sh n1 cat "$job_base/work/waiter/rc")" 143
+}
+for signal in TSTP TTIN; do
+	try "a job that SIG$signal has stopped moves, and SIGTERM ends it only when it continues" stays_until_continued $signal
+done
+
+poll_goes_on() { # ACTION
+	start USR1
+	stop
+	send WINCH
+	"$1"
+	continues_with ''
+}
+try "poll() goes on after a stop and a checkpoint" poll_goes_on save
+try "and after a stop and a move, with an ignored signal pending" poll_goes_on move
+
+poll_ends() {
+	start USR1
+	stop
+	save
+	send USR1
+	continues_with 'USR1 woken'
+}
+try "a signal after that checkpoint ends poll()" poll_ends
+
+# during NODE POINT ACTION SIGNAL...: sends the signals while the action waits at the point. The action may be refused.
+during() {
+	local file=/run/mosix-fail/${2/\//.}
+	test_number "$2" pause "$1"
+	"$3" >"$test_tmp/said" 2>&1 &
+	wait_for 20 lab sh "$1" test -e "$file.reached"
+	lab sh n1 bash -ec "$find_process"'; for signal; do kill -"$signal" "$pid"; done' bash "${@:4}"
+	lab sh "$1" rm "$file" "$file.reached"
+	wait $! || assert_match "$(<"$test_tmp/said")" 'got (signal|SIG).* while it was saved'
+}
+arrives() { # NODE POINT ACTION SIGNAL
+	start "$4"
+	during "$@"
+	wait_for 10 has_said "$4 woken"
+}
+is_continued() { # NODE POINT ACTION
+	start USR1
+	stop
+	during "$@" CONT
+	wait_for 10 has_said ''
+}
+is_stopped_by() { # NODE POINT ACTION
+	start USR1
+	during "$@" STOP
+	continues_with ''
+}
+for point in ckpt/seized ckpt/frozen-again $(in_campaign ckpt/threads-held ckpt/pre-dump); do
+	for action in save move; do
+		try "SIGTRAP at $point arrives once: $action" arrives n1 "$point" $action TRAP
+		try "SIGCONT at $point continues the job: $action" is_continued n1 "$point" $action
+		try "SIGSTOP at $point stops it: $action" is_stopped_by n1 "$point" $action
+	done
+done
+try "a signal that misses the images of a move arrives once" arrives n1 ckpt/confirmed move USR1
+try "so does one that misses those of parking" arrives n1 ckpt/confirmed park USR1
+
+# Each signal waits for the last one's line, so that none merges with another.
+bombarded() {
+	local sender count
+	start TRAP
+	process 'out=$1/out count=0
+		until [ -e "$1/enough" ]; do
+			kill -STOP "$pid"; kill -CONT "$pid"; kill -TRAP "$pid"
+			((++count))
+			until [ "$(grep -c TRAP "$out")" = $count ]; do kill -CONT "$pid"; done
+		done
+		echo $count' "$job_base/work/waiter" >"$test_tmp/count" &
+	sender=$!
+	for _ in $(seq 10); do
+		save >"$test_tmp/said" 2>&1 || assert_match "$(<"$test_tmp/said")" SIGTRAP
+	done
+	lab sh n1 touch "$job_base/work/waiter/enough"
+	wait_for 10 test -s "$test_tmp/count"
+	wait "$sender"
+	count=$(lab sh n1 grep -c TRAP "$job_base/work/waiter/out")
+	assert_eq "$count" "$(<"$test_tmp/count")"
+	save
+}
+try "a job survives SIGSTOP, SIGCONT and SIGTRAP at any moment of its checkpoints" bombarded
