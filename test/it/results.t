@@ -104,7 +104,7 @@ waits() {
 }
 step "wait fails if any of its jobs has failed, or if a name matches none" waits
 
-night() { here mosix-batch --detach --state state -o logs "$@" night; }
+night() { here mosix-batch --detach --state state -o logs night; }
 failed_lines() {
 	local jobs
 	here sh -c 'cat >night' <<-EOF
