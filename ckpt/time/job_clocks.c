@@ -63,7 +63,7 @@ static int identify_kernel(uint64_t *ret)
 	_cleanup_free_ char *id = NULL;
 	const int r = file_read_at(AT_FDCWD, "/proc/sys/kernel/random/boot_id", 128, &id, NULL);
 
-	if (r == 0)
+	if (r >= 0)
 		*ret = hash_boot_id(id) + TEST_NUMBER("node/kernel", 0);
 	return r;
 }
@@ -211,7 +211,7 @@ int job_clocks_prepare(const struct clock_readings *arrived, const Worker__Clock
 	uint64_t kernel;
 	int r = convert_readings(&readings, (struct clock_times){0});
 
-	if (r == 0)
+	if (r >= 0)
 		r = identify_kernel(&kernel);
 	if (r < 0 || (!clocks && !begun))
 		return r == -ENOENT ? -EOPNOTSUPP : r;
