@@ -20,7 +20,6 @@
 #include <unistd.h>
 #include <linux/rseq.h>
 
-#include "ckpt/process/outside_signals.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "common/array.h"

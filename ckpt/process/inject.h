@@ -7,6 +7,16 @@
  *
  * Each call ends with a trap, for which the kernel resets an ignored SIGTRAP. inject_end() makes
  * the process ignore it again.
+ *
+ * The kernel keeps all signals and the stopped state meanwhile: the tracer neither takes nor makes
+ * up any. criu follows the same rule (ckpt/preload/dump/interference.h). The tracer blocks all
+ * signals, so they stay pending. Three get through nonetheless:
+ *
+ * - SIGSTOP cannot be blocked, and the tracer passes it on at once. The process is then stopped,
+ *   although the tracer can go on running its threads. They stop when it detaches.
+ * - SIGCONT ends that state when it is sent. Both changes only add a stop to the thread's run.
+ * - SIGTRAP must not be blocked, or the tracer's own traps would reset its handler. The tracer
+ *   holds one that a process has sent, and sends it again when the thread has stopped running.
  */
 #ifndef MOSIX_CKPT_PROCESS_INJECT_H
 #define MOSIX_CKPT_PROCESS_INJECT_H
@@ -15,7 +25,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/types.h>
+#include <unistd.h>
 
 #define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
 
@@ -41,7 +54,7 @@ struct injection {
 	uint64_t rseq_cs_address; /* of the thread's rseq_cs field (rseq(2)), or 0 */
 	uint64_t saved_rseq_cs;   /* the value of that field */
 	uint64_t stack_pointer;
-	siginfo_t held_trap;     /* see outside_signals.h */
+	siginfo_t held_trap;     /* a SIGTRAP from outside, if si_signo is set */
 	uint64_t saved_regs[27]; /* struct user_regs_struct */
 };
 
@@ -75,6 +88,29 @@ uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len);
  * a negative errno.
  */
 int inject_end(struct injection *in);
+
+/* True if @stop, as from thread_wait(), is for a SIGTRAP that was sent. Holds it in @held then. */
+static inline bool outside_trap_hold(pid_t tid, int stop, siginfo_t *held)
+{
+	siginfo_t si;
+
+	if (stop != SIGTRAP || ptrace(PTRACE_GETSIGINFO, tid, NULL, &si) < 0 || si.si_code > 0)
+		return false;
+	*held = si;
+	return true;
+}
+
+/* Sends the signal in @held again, if there is one. Linux lets nobody forge that of a kill(). */
+static inline void outside_trap_return(pid_t tid, siginfo_t *held)
+{
+	if (!held->si_signo)
+		return;
+	if (held->si_code == SI_TKILL)
+		(void)syscall(SYS_tkill, tid, SIGTRAP);
+	else if (syscall(SYS_rt_sigqueueinfo, tid, SIGTRAP, held) < 0)
+		(void)kill(tid, SIGTRAP);
+	held->si_signo = 0;
+}
 
 struct user_regs_struct;
 

@@ -12,7 +12,7 @@
 
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/edited_copy.h"
-#include "ckpt/process/outside_signals.h"
+#include "ckpt/process/inject.h"
 
 /* criu first collects the threads. It then runs its code in them, always with blocked signals. */
 static bool has_collected;

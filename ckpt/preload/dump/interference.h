@@ -9,7 +9,7 @@
  *
  * criu would also let a stopped process run to take its stop signals, which discards other ones,
  * and would stop it again at the end, which undoes a SIGCONT. Neither reaches the kernel; see
- * ckpt/process/outside_signals.h.
+ * ckpt/process/inject.h.
  */
 #ifndef MOSIX_CKPT_PRELOAD_DUMP_INTERFERENCE_H
 #define MOSIX_CKPT_PRELOAD_DUMP_INTERFERENCE_H
