@@ -84,6 +84,9 @@ Any other file that has changed in place causes a warning, unless you give *--ro
 file has replaced one that the job writes, the restore needs *--roll-back*. A recovery does not, and
 a warning says where it has put the other file.
 
+The restore fails if another file has replaced one that the checkpoint does not hold. If that is a
+true copy, with the same modification time, use *--overwrite*.
+
 Restore or recover a database with *--roll-back*. Without it, the restore fails if a database with an
 SQLite journal has changed; but it does not know the journals of most other databases. End the
 database's other users first.

@@ -177,8 +177,10 @@ static bool is_spoilt(const struct loading *l, const Kept__File *held, const Kep
 	_cleanup_fd_ int found =
 		kept_look_up(l->restore.tree, held->new_path ? held->new_path : held->path, &st);
 
-	return found >= 0 &&
-	       (!(st.st_mode & S_IXUSR) || (held->new_path && !kept_looks_unchanged(kept, &st)));
+	if (found < 0)
+		return false;
+	return !S_ISREG(st.st_mode) || !(st.st_mode & S_IXUSR) ||
+	       (held->new_path && kept_compare(&l->restore, kept, found, &st) != KEPT_SAME);
 }
 
 /* Decides between the file that the holder has, and the kept program of that name, if any. */

@@ -3,10 +3,12 @@
 #include "ckpt/checkpoint/save_files.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "ckpt/checkpoint/contents.h"
@@ -23,6 +25,7 @@
 /* Less than the time for which the worker waits. */
 #define FROZEN_MS TEST_NUMBER("store/frozen-ms", 15000)
 #define SEARCHED_CHILDREN 64 /* each child of a family reads their lists */
+#define COARSE_SECONDS 2     /* of file times */
 #define TOO_SLOW "it would keep the job frozen too long"
 #define HAS_CHANGED "it changed meanwhile"
 
@@ -47,9 +50,24 @@ static bool can_wait_for_thaw(const struct save_files *s, const Kept__File *f)
 {
 	if (f->uses & (KEPT_WRITES | KEPT_SCRATCH) || !(f->uses & KEPT_READS))
 		return false;
-	/* Without a ctime, the file is so new that a change might go unnoticed. */
-	return kept_is_program(f) ||
-	       (f->ctime_ns && (f->size > KEPT_PIECE || f->uid != s->to.store->request->spec->uid));
+	if (kept_is_program(f))
+		return true;
+	/* A further change of a new file might not show in its times. */
+	return f->ctime_ns / KEPT_SECOND_NS < time(NULL) - COARSE_SECONDS &&
+	       (f->size > KEPT_PIECE || f->uid != s->to.store->request->spec->uid);
+}
+
+/* Call it after reading a file of a job that runs again. A rename or removal sets the ctime too. */
+static bool has_changed_since_freeze(const struct candidate *c)
+{
+	char name[PATH_MAX] = "";
+	struct stat st;
+
+	if (fstat(c->fd, &st) < 0 || !kept_looks_unchanged(c->file, &st))
+		return true;
+	return kept_time_ns(st.st_ctim) != c->file->ctime_ns &&
+	       readlink(fd_link(c->fd).s, name, sizeof(name) - 1) > 0 &&
+	       strcmp(name, c->file->path) == 0;
 }
 
 static void leave_out(struct save_files *s, Kept__File *f, const char *why)
@@ -102,12 +120,6 @@ static int add_pieces(Kept__File *f)
 	return f->pieces && f->sums.data ? 0 : -ENOMEM;
 }
 
-static bool is_unchanged(const Kept__File *f, const Kept__File *old)
-{
-	return old && old->has_sums && f->size && f->ctime_ns && f->ctime_ns == old->ctime_ns &&
-	       f->inode == old->inode && f->size == old->size && f->mtime_ns == old->mtime_ns;
-}
-
 static const Kept__File *find_in_base(const struct save_files *s, const Kept__File *f)
 {
 	const Kept__File *old = kept_list_find(s->to.of_base, f->path);
@@ -151,8 +163,6 @@ static int choose_files(struct save_files *s, int root)
 			s->files[s->count++] = (struct candidate){list->files[i], -1};
 	qsort(s->files, s->count, sizeof(*s->files), compare_candidates);
 	for (struct candidate *c = s->files; c < s->files + s->count; c++) {
-		const Kept__File *old = find_in_base(s, c->file);
-
 		if (c->file->uses & KEPT_FOREIGN) {
 			leave_out(s, c->file, "it is no file of the job's home");
 			continue;
@@ -165,10 +175,6 @@ static int choose_files(struct save_files *s, int root)
 		if (add_pieces(c->file) < 0)
 			return -ENOMEM;
 		room -= MIN(room, c->file->size);
-		if (is_unchanged(c->file, old)) {
-			refer_to(c->file, old);
-			continue;
-		}
 		c->fd = clock_ms() < s->thaw_at_ms ? kept_open_file(root, c->file) : -ETIME;
 		if (c->fd < 0)
 			leave_out(s, c->file, c->fd == -ETIME ? TOO_SLOW : strerror(-c->fd));
@@ -242,10 +248,8 @@ static int copy_file(struct save_files *s, struct candidate *c, struct checkpoin
 {
 	const char *why = NULL;
 	const int r = copy_pieces(s, c, to, &why);
-	struct stat st;
 
-	if (!why && !s->thaw_at_ms &&
-	    (fstat(c->fd, &st) < 0 || !kept_looks_unchanged(c->file, &st)))
+	if (!why && !s->thaw_at_ms && has_changed_since_freeze(c))
 		why = HAS_CHANGED;
 	if (why)
 		leave_out(s, c->file, why);
@@ -253,13 +257,12 @@ static int copy_file(struct save_files *s, struct candidate *c, struct checkpoin
 	return r;
 }
 
+/* Equal times prove nothing: a write to a mapping need not change them. */
 static bool has_same_bytes(struct save_files *s, const struct candidate *c, const Kept__File *old)
 {
 	const Kept__File *f = c->file;
 
-	if (is_unchanged(f, old))
-		return true;
-	if (!f->size || f->size != old->size || f->mtime_ns != old->mtime_ns)
+	if (!f->size || f->size != old->size)
 		return false;
 	for (size_t i = 0; i < f->n_pieces; i++) {
 		const ssize_t n = pread(c->fd, s->piece, KEPT_PIECE, (off_t)(i * KEPT_PIECE));
@@ -267,10 +270,10 @@ static bool has_same_bytes(struct save_files *s, const struct candidate *c, cons
 		if (n < 0 || !kept_has_sum(old, i, kept_sum_of(s->to.list, s->piece, (size_t)n)))
 			return false;
 	}
-	return true;
+	return !has_changed_since_freeze(c);
 }
 
-/* Refers to the files that the checkpoint with the list @earlier has on shelves. */
+/* Refers to the files that the checkpoint with the list @earlier has on shelves, or in the base. */
 static void use_shelves(struct save_files *s, const Kept__List *earlier)
 {
 	_cleanup_(checkpoint_file_done) struct checkpoint_file shelf = CHECKPOINT_FILE_NULL;
@@ -278,9 +281,10 @@ static void use_shelves(struct save_files *s, const Kept__List *earlier)
 	for (struct candidate *c = s->files; c < s->files + s->count; c++) {
 		const Kept__File *old = c->fd < 0 ? NULL : kept_list_find(earlier, c->file->path);
 
-		if (!old || !old->shelf || !has_same_bytes(s, c, old) ||
-		    series_open_shelf(s->to.series, old->shelf, &shelf, NULL) < 0 ||
-		    !checkpoint_file_suits(&shelf, s->to.store->request))
+		if (!old || (!old->shelf && earlier != s->to.of_base) || !has_same_bytes(s, c, old))
+			continue;
+		if (old->shelf && (series_open_shelf(s->to.series, old->shelf, &shelf, NULL) < 0 ||
+				   !checkpoint_file_suits(&shelf, s->to.store->request)))
 			continue;
 		refer_to(c->file, old);
 		c->fd = fd_close(c->fd);

@@ -4,7 +4,7 @@
  *
  * Files that the job may change are read while it is frozen, and only the pieces that differ from
  * the base are stored. Programs and large inputs are read after it has resumed, and count only if
- * their size and time have stayed the same. In a series they go on a shelf (series.h).
+ * their size and times have stayed the same. In a series they go on a shelf (series.h).
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_SAVE_FILES_H
 #define MOSIX_CKPT_CHECKPOINT_SAVE_FILES_H

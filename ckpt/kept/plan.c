@@ -80,23 +80,26 @@ static enum kept_state state_of_longer(const Kept__File *f)
 	return reads_back || kept_is_program(f) ? KEPT_CHANGED : KEPT_GROWN;
 }
 
-static enum kept_state state_by_attributes(const Kept__File *f, const struct stat *st,
-					   bool original)
+/* Without the saved bytes, any sign of a change counts. Users can set the modification time. */
+static enum kept_state state_by_attributes(const struct kept_restore *restore, const Kept__File *f,
+					   const struct stat *st, bool original)
 {
 	const bool hides_writes = f->uses & KEPT_MAPS && f->uses & KEPT_OVERWRITES;
+	const bool looks_unchanged = kept_looks_unchanged(f, st);
 
-	if (kept_looks_unchanged(f, st))
-		return hides_writes ? KEPT_CHANGED : KEPT_SAME;
-	if (!original)
+	if (!original && !(looks_unchanged && restore->overwrites))
 		return KEPT_REPLACED;
+	if (original && f->ctime_ns && kept_time_ns(st->st_ctim) != f->ctime_ns)
+		return KEPT_CHANGED;
+	if (looks_unchanged)
+		return hides_writes ? KEPT_CHANGED : KEPT_SAME;
 	if ((uint64_t)st->st_size > f->size && f->uses & KEPT_WRITES)
 		return state_of_longer(f);
 	return KEPT_CHANGED;
 }
 
-/* Returns an enum kept_state or a negative errno. */
-static int state_of_regular(const struct kept_restore *restore, const Kept__File *f, int found,
-			    const struct stat *st)
+int kept_compare(const struct kept_restore *restore, const Kept__File *f, int found,
+		 const struct stat *st)
 {
 	const bool original = is_original(f, found, st);
 	_cleanup_fd_ int fd = -1;
@@ -104,12 +107,9 @@ static int state_of_regular(const struct kept_restore *restore, const Kept__File
 
 	if (!original && st->st_uid != f->uid)
 		return KEPT_REPLACED;
-	if (original && f->ctime_ns && kept_time_ns(st->st_ctim) == f->ctime_ns &&
-	    kept_looks_unchanged(f, st))
-		return KEPT_SAME;
 	fd = f->has_sums ? fd_reopen(found, O_RDONLY) : -EACCES;
 	if (fd == -EACCES || fd == -EPERM)
-		return (int)state_by_attributes(f, st, original);
+		return (int)state_by_attributes(restore, f, st, original);
 	equal = fd < 0 ? fd : compare_bytes(restore, f, fd);
 	if (equal < 0)
 		return equal;
@@ -143,7 +143,7 @@ static int find_state(const struct kept_restore *restore, int root, const Kept__
 	if ((st->st_mode ^ f->mode) & S_IFMT)
 		return KEPT_REPLACED;
 	if (S_ISREG(f->mode))
-		return state_of_regular(restore, f, found, st);
+		return kept_compare(restore, f, found, st);
 	if (S_ISLNK(f->mode) && !has_target(f, found))
 		return KEPT_REPLACED;
 	return kept_is_trusted_owner(f, st->st_uid) ? KEPT_SAME : KEPT_REPLACED;
@@ -219,7 +219,7 @@ static int check_database(const struct kept_restore *restore, const Kept__File *
 		saved = kept_list_find(restore->list, path);
 		fd = kept_look_up(restore->tree, path, &st);
 		if (fd >= 0 && S_ISREG(st.st_mode) && st.st_uid == f->uid &&
-		    (!saved || state_of_regular(restore, saved, fd, &st) != KEPT_SAME))
+		    (!saved || kept_compare(restore, saved, fd, &st) != KEPT_SAME))
 			return err_set(
 				why, -ESTALE, "the journal %s could damage it; move that away%s",
 				basename(path), restore->rolls_back ? "" : " or use --roll-back");
@@ -384,9 +384,13 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		return give_up(f, remark);
 	}
 	if (is_replaced) {
-		err_set(remark, 0, REPLACED "%s", f->path,
-			can_roll_back ? "; to get the saved one, move it away or use --roll-back"
-				      : "");
+		const char *advice = "";
+
+		if (can_roll_back)
+			advice = "; to get the saved one, move it away or use --roll-back";
+		else if (!f->has_sums && now->st_uid == f->uid && kept_looks_unchanged(f, now))
+			advice = "; if that has the same contents, use --overwrite";
+		err_set(remark, 0, REPLACED "%s", f->path, advice);
 		return give_up(f, remark);
 	}
 	*remark = (struct err){""};

@@ -54,6 +54,12 @@ struct kept_restore {
 
 /* Sets the restore's fields of each file (ckpt/kept.proto). Returns 0 or a negative errno. */
 int kept_plan(const struct kept_restore *restore);
+/*
+ * Compares the regular file @f with the one that kept_look_up() has @found. Returns an enum
+ * kept_state or a negative errno.
+ */
+int kept_compare(const struct kept_restore *restore, const Kept__File *f, int found,
+		 const struct stat *st);
 /* If @f is gone, returns a name under which it is still there and in use; or NULL. */
 const Kept__File *kept_find_other_name(const Kept__List *list, const Kept__File *f);
 

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <sys/xattr.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "ckpt/process/file_user.h"
@@ -22,7 +21,6 @@
 #include "common/rights/reserved_ids.h"
 #include "common/system/proc.h"
 
-#define COARSE_SECONDS 2 /* of file times */
 #define ACL_MAX 1024
 
 int kept_open_root(const Kept__List *list)
@@ -113,8 +111,7 @@ static int note_file(Kept__List *list, int root, Kept__File *f, uid_t user)
 	f->mtime_ns = kept_time_ns(st.st_mtim);
 	f->has_birth_ns = S_ISREG(st.st_mode) && !kept_is_program(f);
 	f->birth_ns = f->has_birth_ns ? file_birth(fd) : 0;
-	/* A write to a mapping need not change the times. */
-	if (st.st_ctime < time(NULL) - COARSE_SECONDS && !(f->uses & KEPT_WRITES))
+	if (!(f->uses & KEPT_WRITES))
 		f->ctime_ns = kept_time_ns(st.st_ctim);
 	if (S_ISLNK(st.st_mode))
 		return note_target(list, f, fd);

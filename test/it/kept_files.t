@@ -119,6 +119,52 @@ rolled_back() { # NODE
 }
 try "a file that was changed in place causes a warning, or is rolled back" rolled_back n1
 
+# A further write to a page that is dirty already changes none of the file's times.
+equal_times() {
+	new_directory
+	here sh -c 'echo 0 >small; { echo 0; head -c 2M /dev/zero; } >large; mkfifo digits'
+	here timeout 300 python3 -c 'import mmap, os
+maps = [mmap.mmap(os.open(name, os.O_RDWR), 0) for name in ("small", "large")]
+for digit in open(os.open("digits", os.O_RDWR), "rb"):
+    for pages in maps: pages[0] = int(digit) + 48' 2>/dev/null &
+	put() { here sh -c "echo $1 >digits" && wait_for 10 here grep -aqx "$1" large; }
+	put 1
+	wait_for 10 here sh -c '[ $(($(date +%s) - $(stat -c %Z large))) -gt 2 ]'
+	start 'exec 3<small 4<large' 'head -qn 1 /dev/fd/3 /dev/fd/4 >result' -n n1 --checkpoint-every 1h --checkpoint-file saved
+	save
+	put 2
+	save
+	kill_job
+	put 3
+	restore saved -n n1
+	said 'large has changed since the checkpoint'
+	said 'small has changed since the checkpoint'
+	kill_job
+	here sh -c 'echo end >digits; rm small large'
+	wait
+	restore saved -n n1
+	run_out
+	has result "2 2"
+}
+try "a series and a restore notice new bytes under the old times" equal_times
+
+equal_times_beyond_limit() {
+	new_directory
+	here sh -c 'echo 1 >input; echo 2 >other; touch -r input other'
+	start 'exec 3<input' : -n n1 --keep-files 0
+	save
+	kill_job
+	here sh -c 'echo 3 >input; touch -r other input'
+	restore saved -n n1
+	said 'input has changed since the checkpoint'
+	kill_job
+	here mv other input
+	refused 'input was replaced by another file.*--overwrite' saved -n n1
+	restore saved -n n1 --overwrite
+	kill_job
+}
+try "the old size and modification time do not vouch for a file that the checkpoint lacks" equal_times_beyond_limit
+
 sql() { here python3 -c 'import sqlite3, sys; print(*sqlite3.connect("db").execute(sys.argv[1]).fetchone())' "$1"; }
 # The job is saved within a transaction, which is too large for its cache.
 start_database() { # JOURNAL-MODE NODE
@@ -555,6 +601,23 @@ frozen_moment() {
 	kill_job
 }
 try "a checkpoint holds the files of the frozen moment, and reads programs while the job runs" frozen_moment
+
+changed_after_thaw() {
+	trap no_fail_points EXIT
+	new_directory
+	here sh -c 'head -c 2M /dev/zero >input; touch -r input time'
+	wait_for 10 here sh -c '[ $(($(date +%s) - $(stat -c %Z input))) -gt 2 ]'
+	start 'exec 3<input' : -n n1
+	test_number store/received pause n1
+	save_and_tell >"$test_tmp/said" &
+	reached store/received n1
+	here sh -c 'echo new 1<>input; touch -r time input'
+	no_fail_points
+	wait $!
+	said 'does not hold .*/input .it changed meanwhile'
+	kill_job
+}
+try "it leaves out an input that changes before it is read, although the old time is put back" changed_after_thaw
 
 shelves() { here sh -c 'ls saved.files-*'; }
 series() {
