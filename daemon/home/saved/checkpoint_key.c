@@ -9,24 +9,33 @@
 
 #include "common/config/settings.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/storage/disk_task.h"
 
 /* Separate from the cluster key, because checkpoints must survive a change of that key. */
 #define SECRET_FILE CONF_STATE "/checkpoint.key"
 
+static uint8_t loaded[KEY_SIZE];
+
+static int load_secret(void *unused)
+{
+	const int r = access(SECRET_FILE, F_OK) == 0 ? 0 : key_create(SECRET_FILE, NULL);
+
+	return r < 0 ? r : key_load(SECRET_FILE, loaded, NULL);
+}
+
 int user_keys_get(struct user_keys *ret, const struct mosixd *d, uint32_t uid, struct err *e)
 {
-	uint8_t secret[KEY_SIZE];
+	static struct disk_task loader = {.work = load_secret};
+	int r = disk_task_call(&loader);
 	char label[32];
-	int r = access(SECRET_FILE, F_OK) == 0 ? 0 : key_create(SECRET_FILE, NULL);
 
 	snprintf(label, sizeof(label), "checkpoints of %u", uid);
-	if (r == 0)
-		r = key_load(SECRET_FILE, secret, NULL);
-	if (r == 0)
-		r = key_derive(secret, label, ret->home);
+	if (r == 0) {
+		r = key_derive(loaded, label, ret->home);
+		explicit_bzero(loaded, sizeof(loaded));
+	}
 	if (r == 0)
 		r = key_derive(d->config.checkpoint_key, label, ret->cluster);
-	explicit_bzero(secret, sizeof(secret));
 	return r < 0 ? err_sys(e, r, "Cannot use " SECRET_FILE " (64 hex digits, mode 0600)") : 0;
 }
 

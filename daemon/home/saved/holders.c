@@ -47,7 +47,11 @@ int holders_watch(struct ev_loop *loop, void (*on_wanted)(void))
 		ev_io_init(&watch.io, on_events, fd, EV_READ);
 		ev_io_start(loop, &watch.io);
 	}
-	/* The administrator may have mounted a disk there since the last call. */
+	return 0;
+}
+
+int holders_watch_directory(void)
+{
 	return inotify_add_watch(watch.io.fd, PARKED_DIR, IN_MOVED_TO) < 0 ? -errno : 0;
 }
 

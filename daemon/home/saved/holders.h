@@ -10,6 +10,8 @@ struct job;
 
 /* Makes @loop call @on_wanted whenever a holder may be missing. Returns 0 or a negative errno. */
 int holders_watch(struct ev_loop *loop, void (*on_wanted)(void));
+/* Completes that. May wait for the disk, and is safe in a thread. */
+int holders_watch_directory(void);
 void holders_unwatch(struct ev_loop *loop);
 /* True if the list at @path has no holder. May wait for the disk, and is safe in a thread. */
 bool holder_is_missing(const char *path);

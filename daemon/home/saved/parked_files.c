@@ -203,10 +203,23 @@ uint64_t parked_files_request_pass(void)
 	return files.wanted;
 }
 
+static int mark_as_used(void *arg)
+{
+	const struct parked_image *image = arg;
+
+	return rename(parked_path(*image, PARKED_TAKEN).s, parked_path(*image, ".used").s);
+}
+
 /* A pass removes it later, which takes much longer. */
 void parked_files_discard(struct parked_image image)
 {
-	(void)rename(parked_path(image, PARKED_TAKEN).s, parked_path(image, ".used").s);
+	static struct parked_image used;
+	static struct disk_task task = {.work = mark_as_used, .arg = &used};
+
+	if (!disk_task_is_idle(&task))
+		return;
+	used = image;
+	(void)disk_task_call(&task);
 }
 
 static void on_holder_wanted(void)
@@ -214,26 +227,36 @@ static void on_holder_wanted(void)
 	parked_files_request_pass();
 }
 
+/* The administrator may have mounted a disk there since the last call. */
+static int examine_directory(void *unused)
+{
+	struct statfs fs;
+	int r = mkdir_p(PARKED_DIR, 0700);
+
+	if (r == 0)
+		r = holders_watch_directory();
+	if (r == 0 && statfs(PARKED_DIR, &fs) < 0)
+		return -errno;
+	return r == 0 && (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC) ? -ENOTSUP : r;
+}
+
 int parked_files_check(struct err *e)
 {
-	const int r = holders_watch(files.d->loop, on_holder_wanted);
-	struct statfs fs;
+	static struct disk_task task = {.work = examine_directory};
+	int r = holders_watch(files.d->loop, on_holder_wanted);
 
 	if (r < 0)
 		return err_sys(e, r, "its home cannot watch " PARKED_DIR);
-	if (statfs(PARKED_DIR, &fs) < 0)
-		return err_sys(e, -errno, "its home cannot use " PARKED_DIR);
-	if (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC)
-		return err_set(e, -ENOTSUP,
-			       "its home keeps " PARKED_DIR " in memory; mount a disk there");
-	return 0;
+	r = disk_task_call(&task);
+	if (r == -ENOTSUP)
+		return err_set(e, r, "its home keeps " PARKED_DIR " in memory; mount a disk there");
+	return r < 0 ? err_sys(e, r, "its home cannot use " PARKED_DIR) : 0;
 }
 
 void parked_files_start(struct mosixd *d, const struct parked_files_owner *owner)
 {
-	(void)mkdir_p(PARKED_DIR, 0700);                /* parked_files_check() reports a failure */
-	(void)holders_watch(d->loop, on_holder_wanted); /* likewise */
 	files.d = d;
+	(void)parked_files_check(NULL); /* a later check reports a failure */
 	files.owner = owner;
 	files.task = (struct disk_task){.loop = d->loop, .work = run_phase, .done = on_phase_ended};
 	timer_start(d->loop, &files.timer, begin_pass, NULL, 0.0, 0.0);
