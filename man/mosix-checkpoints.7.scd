@@ -194,8 +194,9 @@ names, for example through NFS. A job with *--net* needs its address, so the new
 same _pool_ (*mosixd.conf*(5)). A home that was installed anew under its old number needs no option.
 
 The restore ends the saved job on all nodes that it can reach. It also creates the empty file
-_mosix-JOB.new-home-ID_ beside the job's series. While that file exists, the old home cannot recover
-the job; so remove it if the restore has failed and you expect the old home back. *If the old home is
+_mosix-JOB.new-home-ID_ beside the job's series, or else _.mosix-JOB.new-home-ID_ in the job's working
+directory. While that file exists, the old home cannot recover, resume or retry the job; so remove it if
+the restore has failed and you expect the old home back. *If the old home is
 only cut off, the job may still run there*, and both jobs then write to the same files. When that home
 returns, it kills the saved job as soon as the restored one reports to its new home, usually within a
 second. If the restored job has ended by then, end the saved one yourself.

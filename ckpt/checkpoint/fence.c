@@ -5,27 +5,46 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <linux/openat2.h>
 
-#include "ckpt/checkpoint/series.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 
-struct passage {
-	struct store *store;
-	const Mosix__JobSpec *saved;
+struct place {
+	char dir[PATH_MAX], name[NAME_MAX + 1];
 };
 
-/* The name has a random part, so other users cannot foresee it, and no later job has the same. */
-static int find_place(const struct store *s, const Mosix__JobSpec *job, struct series *ret,
-		      struct series_name *ret_name)
+/*
+ * Returns a descriptor of the directory, or a negative errno. The name has a random part, so other
+ * users cannot foresee it, and no later job has the same. A dot keeps it out of the job's patterns.
+ */
+static int open_place(int tree, const Mosix__JobSpec *job, struct place *ret)
 {
-	snprintf(ret_name->s, sizeof(ret_name->s), "mosix-%s.new-home-%016" PRIx64,
+	const char *series = job->checkpoint_file;
+	int dir;
+
+	if (!series && (!job->has_fence || job->parent))
+		return -ENOENT;
+	if (series)
+		snprintf(ret->dir, sizeof(ret->dir), "%.*s", (int)(basename(series) - series),
+			 series);
+	else
+		snprintf(ret->dir, sizeof(ret->dir), "%.*s", (int)job->cwd.len,
+			 (const char *)job->cwd.data);
+	snprintf(ret->name, sizeof(ret->name), "%smosix-%s.new-home-%016" PRIx64, series ? "" : ".",
 		 jobid_str(job->job).s, job->fence);
-	return series_open(ret, s->tree_fd, job->checkpoint_file, (struct checkpoint_keys){0},
-			   NULL);
+	/* EAGAIN: somebody renamed or mounted something while the kernel followed "..". */
+	do
+		dir = open_resolved(tree, ret->dir, O_RDONLY | O_DIRECTORY,
+				    RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
+	while (dir == -EAGAIN);
+	return dir;
 }
 
 /*
@@ -40,41 +59,29 @@ static bool is_fence(int dir, const char *name, uid_t user)
 	       (st.st_uid == user || fstat(dir, &st) < 0 || !(st.st_mode & S_ISVTX));
 }
 
-static int put_up(struct store *s, const Mosix__JobSpec *saved)
+int fence_put_up(int tree, const Mosix__JobSpec *replaced, struct err *e)
 {
-	_cleanup_(series_done) struct series series = {.dir = -1};
-	_cleanup_fd_ int fd = -1;
-	struct series_name name;
-	int r = find_place(s, saved, &series, &name);
+	const bool comes_back =
+		replaced->checkpoint_file || (replaced->queue && replaced->queue->retries);
+	struct place place;
+	_cleanup_fd_ int dir = open_place(tree, replaced, &place), fd = -1;
+	int r = dir;
 
-	if (r == -ENOENT)
-		return 0; /* this node does not see the series */
-	if (r == 0 && !is_fence(series.dir, name.s, saved->uid)) {
-		fd = openat(series.dir, name.s, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-		r = fd < 0 || fsync(series.dir) < 0 ? -errno : 0;
+	if (dir >= 0 && !is_fence(dir, place.name, replaced->uid)) {
+		fd = openat(dir, place.name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		r = fd < 0 || fsync(dir) < 0 ? -errno : 0;
 	}
-	if (r < 0)
-		return err_sys(&s->err, r, "cannot create %s beside %s", name.s,
-			       saved->checkpoint_file);
-	return 0;
+	/* This node need not see the series, and most jobs need not be able to write where they
+	 * work. */
+	if (r >= 0 || r == -ENOENT || (!comes_back && (r == -EACCES || r == -EROFS)))
+		return 0;
+	return err_sys(e, r, "cannot create %s in %s", place.name, place.dir);
 }
 
-static int pass_as_user(void *arg)
+bool fence_is_up(int tree, const Mosix__JobSpec *job)
 {
-	_cleanup_(series_done) struct series series = {.dir = -1};
-	const struct passage *p = arg;
-	struct store *s = p->store;
-	const Mosix__JobSpec *spec = s->request->spec, *saved = p->saved;
-	struct series_name name;
+	struct place place;
+	_cleanup_fd_ int dir = open_place(tree, job, &place);
 
-	if (spec->checkpoint_file && find_place(s, spec, &series, &name) == 0 &&
-	    is_fence(series.dir, name.s, spec->uid))
-		return err_set(&s->err, -EALREADY,
-			       "its user has restored it on another node, with --new-home");
-	return spec->former_job == saved->job && saved->checkpoint_file ? put_up(s, saved) : 0;
-}
-
-int fence_pass(struct store *s, const Mosix__JobSpec *saved)
-{
-	return store_as_user(s, pass_as_user, &(struct passage){s, saved});
+	return dir >= 0 && is_fence(dir, place.name, job->uid);
 }

@@ -42,6 +42,24 @@ static bool is_of_job(const struct checkpoint_file *f, const Mosix__JobSpec *spe
 		memcmp(head->id.data, spec->restore_id.data, CHECKPOINT_ID_SIZE) == 0);
 }
 
+struct passage {
+	struct store *store;
+	const Mosix__JobSpec *saved;
+};
+
+/* Fails if the job has been replaced, and puts up the fence if it replaces the saved one. */
+static int pass_fence(void *arg)
+{
+	const struct passage *p = arg;
+	struct store *s = p->store;
+
+	if (fence_is_up(s->tree_fd, s->request->spec))
+		return err_set(&s->err, -EALREADY, FENCE_IS_UP);
+	if (s->request->spec->former_job != p->saved->job)
+		return 0;
+	return fence_put_up(s->tree_fd, p->saved, &s->err);
+}
+
 static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 {
 	const struct checkpoint_keys keys = checkpoint_keys_of_order(s->request);
@@ -53,7 +71,7 @@ static int open_checkpoint(struct store *s, const char *path, struct loader *l)
 		r = series_open_newest(&l->series, &l->file, &s->err);
 	if (r < 0)
 		return r;
-	r = fence_pass(s, l->file.head.fields->spec);
+	r = store_as_user(s, pass_fence, &(struct passage){s, l->file.head.fields->spec});
 	if (r < 0)
 		return r;
 	if (!is_of_job(&l->file, s->request->spec))

@@ -95,6 +95,8 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
  * if the user asks for another node. Call it before placement.
  */
 int checkpoint_bind_to_home(struct mosixd *d, Mosix__JobStart *m, struct err *e);
+/* Call it at the submission, because all tries obey one fence (ckpt/checkpoint/fence.h). */
+void checkpoint_choose_fence(Mosix__JobSpec *s);
 /*
  * Checks the checkpoint options of a new job. For a restore, completes the job from the
  * checkpoint's head. May start the job at home instead of on the node that balancing chose.

@@ -9,15 +9,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/checkpoint/fence.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 
 #define RECONNECT_MS 5000
+#define FENCE_MS 60000
 #define RETRY_USEC 100000
 
 Mosix__GuestState job_copy_state(const struct job_copy *c)
@@ -130,4 +133,26 @@ bool job_copy_keeps_numbers(const struct job_copy *c)
 {
 	return c->spec->home_numbers &&
 	       (job_copy_is_at_home(c) || (c->view.token && !c->has_own_numbers));
+}
+
+/* Runs in a child, because home may not answer. */
+static int look_for_fence(void *arg)
+{
+	const struct job_copy *c = arg;
+	const struct file_user user = job_spec_user(c->spec);
+	char buf[JOB_TREE_MAX];
+	_cleanup_fd_ int tree = open(job_copy_find_tree(c, buf), O_PATH | O_CLOEXEC);
+	const int r = tree < 0 ? -errno : file_user_become(&user);
+
+	return r == 0 && fence_is_up(tree, c->spec) ? -EALREADY : r;
+}
+
+int job_copy_check_fence(struct job_copy *c, struct err *e)
+{
+	const bool has_run = c->spec->queue && c->spec->queue->tries && c->spec->has_fence;
+	const int r = has_run ? child_call("mosix-fence", look_for_fence, c, FENCE_MS) : 0;
+
+	if (r == -EALREADY)
+		return err_set(e, r, "the job does not run again, because " FENCE_IS_UP);
+	return r < 0 ? err_sys(e, r, "cannot look at the files of the job's home") : 0;
 }

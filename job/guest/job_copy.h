@@ -57,5 +57,7 @@ bool job_copy_keeps_numbers(const struct job_copy *c);
 const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX]);
 /* True until the placeholder for the program's parent ends. */
 bool job_copy_has_placeholder(const struct job_copy *c);
+/* Returns -EALREADY if this is a further try of a job that goes on at a new home. Sets @e. */
+int job_copy_check_fence(struct job_copy *c, struct err *e);
 
 #endif

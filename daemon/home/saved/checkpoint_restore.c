@@ -53,13 +53,22 @@ static int check_options(const Mosix__JobSpec *s, struct err *e)
 	return 0;
 }
 
+void checkpoint_choose_fence(Mosix__JobSpec *s)
+{
+	s->has_fence = s->detach || s->checkpoint_every;
+	if (s->has_fence)
+		arc4random_buf(&s->fence, sizeof(s->fence));
+}
+
 static int complete_series(struct job *j, struct err *e)
 {
 	Mosix__JobSpec *s = j->spec;
 	char path[PATH_MAX + 64];
 
-	s->has_checkpoint_keep = s->has_fence = true;
-	arc4random_buf(&s->fence, sizeof(s->fence));
+	/* Up to 0.9.0, a waiting job got none. */
+	if (!s->has_fence)
+		checkpoint_choose_fence(s);
+	s->has_checkpoint_keep = true;
 	s->checkpoint_keep = s->checkpoint_keep ? s->checkpoint_keep : KEEP_DEFAULT;
 	snprintf(path, sizeof(path), "%.*s/mosix-%s.ckpt", (int)s->cwd.len,
 		 (const char *)s->cwd.data, jobid_str(j->id).s);

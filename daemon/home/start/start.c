@@ -175,6 +175,7 @@ int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct e
 	    job_spec_default_network(c->d, m, e) < 0)
 		return -EINVAL;
 	choose_ipc(m);
+	checkpoint_choose_fence(m->spec);
 	if (bind_to_private_mounts(c->d, m->spec, e) < 0)
 		return -EINVAL;
 	return checkpoint_bind_to_home(c->d, m, e);
