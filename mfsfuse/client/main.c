@@ -140,6 +140,7 @@ static void take_node(const Mosix__MfsNode *n)
 
 static void take_config(const Mosix__MfsConfig *c)
 {
+	client.journal = c->journal;
 	if (c->has_key && c->key.len == KEY_SIZE)
 		peers_set_key(c->key.data);
 	for (size_t i = 0; i < c->n_nodes; i++)

@@ -16,6 +16,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/ops/table.h"
+#include "mfsfuse/server/session_end.h"
 #include "mfsfuse/server/survey/survey.h"
 #include "mfsfuse/wire/status_rows.h"
 #include "proto/mosix.pb-c.h"
@@ -57,9 +58,12 @@ static int send_barrier_reply(struct chan *c, uint64_t number)
 int daemon_barrier_begin(struct chan *c, const Mosix__MfsBarrier *m)
 {
 	const uint64_t number = m->number, round = m->polls ? deleg_round_begin() : 0;
-	const uint64_t mark = deleg_barrier_begin();
 	struct pending_barrier *s;
+	uint64_t mark;
 
+	if (m->journal)
+		sessions_end_earlier(m->node, m->journal);
+	mark = deleg_barrier_begin();
 	if (!mark && !round)
 		return send_barrier_reply(c, number);
 	s = count < WAITING_MAX ? malloc(sizeof(*s)) : NULL;

@@ -145,6 +145,7 @@ static int serve_hello(struct receiver *rx, struct request *rq, struct reply *rp
 		rx->number = session_number_conn(rx->s);
 		rx->s->node = h.node;
 		rx->s->home = (uint32_t)h.home;
+		rx->s->journal = h.journal;
 		rx->s->features = h.features;
 		mine.resumed = resumed;
 		mine.must_retake = lock_owners_has_lost(rx->s);

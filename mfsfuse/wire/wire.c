@@ -244,6 +244,7 @@ void mfs_put_hello(struct packer *o, const struct mfs_hello *h)
 	pack_u64(o, h->era);
 	pack_u64(o, h->home);
 	pack_u64(o, h->must_retake);
+	pack_u64(o, h->journal);
 }
 
 void mfs_get_hello(struct unpacker *in, struct mfs_hello *h)
@@ -258,6 +259,7 @@ void mfs_get_hello(struct unpacker *in, struct mfs_hello *h)
 	h->era = in->len ? unpack_u64(in) : 0;
 	h->home = in->len ? unpack_u64(in) : 0;
 	h->must_retake = in->len ? unpack_u64(in) : 0;
+	h->journal = in->len ? unpack_u64(in) : 0;
 }
 
 int mfs_parse_name(const char *p, size_t len, char *ret)

@@ -435,6 +435,7 @@ struct mfs_hello {
 	/* Replies: the session lacks a lock that the client believes it has. Missing before 0.4.0.
 	 */
 	uint64_t must_retake;
+	uint64_t journal; /* requests: NodeInfo.journal of the client's node; 0 = not known */
 };
 
 /* Writes a u16 length, then the bytes: at most 65535 of them. */

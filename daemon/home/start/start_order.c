@@ -356,11 +356,16 @@ static int lock_to_own_nfs(struct job *j)
 	return job_write_record(j);
 }
 
-/* Another node must first see the earlier changes to this node's files (daemon/mfs/barrier.h). */
+/*
+ * Another node must first see the earlier changes to this node's files (daemon/mfs/barrier.h). Even
+ * at home, a job that has run before must wait until the locks of its lost copy have ended.
+ */
 static bool awaits_barrier(const struct job *j)
 {
-	return j->copy.node != j->d->config.self &&
-	       mfs_barrier_polling(j->d, on_barrier_passed, j->id, j->copy.gen);
+	if (j->copy.node != j->d->config.self)
+		return mfs_barrier_polling(j->d, on_barrier_passed, j->id, j->copy.gen);
+	return (job_is_under_way(j) || (j->spec->queue && j->spec->queue->tries)) &&
+	       mfs_barrier(j->d, on_barrier_passed, j->id, j->copy.gen);
 }
 
 static void on_admitted(struct job *j)

@@ -15,6 +15,7 @@ struct client {
 	const char *mountpoint;         /* of the ordinary mount */
 	unsigned int timeout_ms;        /* how long a call may wait for an unreachable node */
 	_Atomic uint32_t self;          /* this node's number; 0: unknown */
+	_Atomic uint64_t journal;       /* see struct mfs_hello */
 	bool no_tls;                    /* connect to servers without TLS */
 	const char *server_sock;        /* socket of this node's server */
 	atomic_bool expires_absence;    /* the kernel can expire negative entries */

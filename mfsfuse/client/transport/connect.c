@@ -152,6 +152,7 @@ static int exchange_hello(struct peer *p, struct stream *s, struct server_news *
 		.epoch = p->epoch,
 		.node = client.self,
 		.home = p->view,
+		.journal = client.journal,
 	};
 	struct mfs_hdr hdr = {.op = MFS_OP_HELLO}, reply;
 	uint8_t buf[256], body[256];

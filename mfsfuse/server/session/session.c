@@ -118,6 +118,22 @@ void session_free(struct session *s)
 	free(s);
 }
 
+bool sessions_orphan(uint32_t node, uint64_t journal)
+{
+	bool found = false;
+
+	LOCK_SCOPE(&table_lock);
+	for (struct session *s = sessions; s; s = s->next) {
+		if (s->node != node || !s->journal || s->journal == journal)
+			continue;
+		pthread_mutex_lock(&s->lock);
+		found = s->is_orphan = true;
+		pthread_mutex_unlock(&s->lock);
+		session_shut(s);
+	}
+	return found;
+}
+
 /* Cancels the requests of an expired session, which may still be waiting for locks. */
 static bool session_cancel_if_expired(struct session *s)
 {
@@ -125,7 +141,8 @@ static bool session_cancel_if_expired(struct session *s)
 
 	LOCK_SCOPE(&s->lock);
 	if (s->conn ||
-	    s->disconnected_ms + TEST_NUMBER("mfs/grace-ms", GRACE_MS) >= (uint64_t)clock_ms())
+	    (!s->is_orphan &&
+	     s->disconnected_ms + TEST_NUMBER("mfs/grace-ms", GRACE_MS) >= (uint64_t)clock_ms()))
 		return false;
 	HASH_ITER (hh, s->in_flight, rq, next)
 		request_cancel(rq);

@@ -27,7 +27,8 @@ struct session {
 	uint8_t id[MFS_SESSION_SIZE];
 	/* Each HELLO sets these again. */
 	_Atomic uint32_t node;
-	_Atomic uint32_t home; /* of the jobs that use the session; 0: the node's own programs */
+	_Atomic uint32_t home;    /* of the jobs that use the session; 0: the node's own programs */
+	_Atomic uint64_t journal; /* see struct mfs_hello */
 	_Atomic uint64_t features; /* the client's: enum mfs_feature */
 
 	_Atomic int64_t retry_until_ms; /* see fleeting_files.h */
@@ -48,6 +49,7 @@ struct session {
 	struct conn *conn;         /* the current one, or NULL; a counted reference */
 	uint64_t conn_number;      /* of the latest one; they count from 1 */
 	uint64_t disconnected_ms;  /* when conn became NULL */
+	bool is_orphan;            /* its client's node has rebooted, so it gets no grace */
 	struct request *in_flight; /* running requests, by xid */
 	struct request *ordered;   /* see request_order.h */
 	struct served_file *files;
@@ -84,6 +86,8 @@ uint64_t session_disconnected_ms(struct session *s);
 /* Shuts down the session's connection, so that the client has to reconnect. */
 void session_shut(struct session *s);
 
+/* Disconnects the sessions that @node had with another @journal. Returns true if there are any. */
+bool sessions_orphan(uint32_t node, uint64_t journal);
 /* Takes the sessions whose grace period is over out of the table. Returns them, linked by `next`.
  */
 struct session *sessions_take_expired(void);
