@@ -54,6 +54,10 @@ Only the job's user can restore it. The user must still be in the job's groups, 
 to open its files. End the original job first; otherwise both jobs write to the same files. The home
 may lack the mounts that the job does not use.
 
+A job that was saved at home is restored there, unless you ask for other nodes or for the queue; it may
+move later. If it needs its home for a lock on a directory, or for a file that it and others map, it
+is restored there even if you have chosen another node. Only *--lock* overrides that.
+
 A job that had a terminal needs one again. If the job read from pipes, supply the same input from the
 beginning; the restore skips what the job has already read. A file on standard input goes on where it
 was. The job writes to the new standard output through a pipe, even if it had a file there. A program

@@ -17,6 +17,7 @@
 #include "ckpt/kept/outcome.h"
 #include "ckpt/kept/put_back.h"
 #include "ckpt/kept/renamed.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -292,6 +293,16 @@ static int change_files(struct loading *l)
 	return r;
 }
 
+/*
+ * Nothing brings such a job home while it runs either. But only --lock lets a new job leave what
+ * the saved one had there.
+ */
+static bool stays_away(const Mosix__JobSpec *spec, const Mosix__JobSpec *saved)
+{
+	return spec->lock || (saved->job == spec->job && !spec->automatic && spec->n_allowed &&
+			      !array_has_id(spec->allowed, spec->n_allowed, spec->home));
+}
+
 int load_files(struct store *s, const struct series *series, struct checkpoint_file *file,
 	       Kept__List *list, const uint8_t done[16])
 {
@@ -318,6 +329,8 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 		.pulse = pulse,
 		.arg = &l,
 	};
+	list->has_stays_away = true;
+	list->stays_away = stays_away(s->request->spec, file->head.fields->spec);
 	begin_image(&l, &l.list_image, KEPT_LIST_IMAGE);
 	r = store_as_user(s, make_plan, &l);
 	if (r == 0 && s->request->parking && list->holder)

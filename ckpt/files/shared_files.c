@@ -42,7 +42,7 @@ struct file_key {
 struct candidate {
 	struct file_key key;
 	struct proc_file use; /* one use by the job: a writable one if there is any */
-	enum shared_kind kind;
+	enum shared_use kind;
 	UT_hash_handle hh;
 };
 
@@ -265,6 +265,10 @@ static int report_shared(const struct search *s, const struct candidate *c)
 
 	read_name(&c->use, name);
 	(void)proc_ns_pid(c->use.pid, &inner);
+	if (s->kinds & SHARED_ELSEWHERE)
+		return err_set(s->e, -EBUSY,
+			       "process %d shares %s %s with another program, " SHARED_ONLY_AT_HOME,
+			       (int)inner, kinds[c->kind], name);
 	return err_set(s->e, -EBUSY,
 		       "Process %d shares %s %s with a process outside of the job: the job can "
 		       "move when one of them has closed the file.",
@@ -342,10 +346,21 @@ bool shared_files_has_unlocked_writer(const struct proc_file *file)
 	return uses & MFS_USE_WRITE && !(uses & MFS_USE_GUESSED) && !has_record_lock(file);
 }
 
+/* Whoever has the file open for writing may map it. */
+static bool may_be_mapped_elsewhere(const struct candidate *c)
+{
+	if (c->kind == SHARED_READ_MAPPING)
+		return shared_files_has_unlocked_writer(&c->use);
+	return ask_server(&c->use, MFS_IOC_USES) & (MFS_USE_WRITE | MFS_USE_MAP) &&
+	       !has_record_lock(&c->use);
+}
+
 static int check_remote_users(const struct search *s, const struct candidate *c)
 {
 	const uint32_t uses = c->kind == SHARED_DELETED ? ask_server(&c->use, MFS_IOC_USES) : 0;
 
+	if (s->kinds & SHARED_ELSEWHERE)
+		return may_be_mapped_elsewhere(c) ? report_shared(s, c) : 0;
 	return uses & MFS_USE_WRITE || (uses && c->use.writable) ? report_shared(s, c) : 0;
 }
 
@@ -362,7 +377,7 @@ int shared_files_check(pid_t init, struct snapshot *job, unsigned int kinds, str
 			r = add_candidate(&s, &file);
 	if (r == 0)
 		r = snapshot_error(job);
-	if (r == 0 && s.candidates)
+	if (r == 0 && s.candidates && !(kinds & SHARED_ELSEWHERE))
 		r = proc_files_of_others(check_local_user, &s);
 	HASH_ITER (hh, s.candidates, c, next) {
 		if (r == 0)

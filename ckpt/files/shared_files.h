@@ -17,12 +17,16 @@
 #include "common/err.h"
 #include "common/system/proc_files.h"
 
-enum shared_kind {
+/* Home knows by these words that a saved job can go on there. */
+#define SHARED_ONLY_AT_HOME "which works only at its home"
+
+enum shared_use {
 	SHARED_DELETED = 1,
 	SHARED_MAPPED = 2,
 	SHARED_PIPE = 4,
 	SHARED_READ_MAPPING = 8, /* only the other process can write */
 	SHARED_ANY_WRITER = 16,  /* for a read mapping, every writer counts, even with a lock */
+	SHARED_ELSEWHERE = 32,   /* for mappings, look at other nodes instead of this one */
 };
 
 /*

@@ -2,11 +2,15 @@
 /* Judges locks by their kind, their file and its server; see locks.h. */
 #include "ckpt/movable/locks.h"
 
+#include <errno.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 #include <linux/kcmp.h>
+#include <linux/magic.h>
 
+#include "ckpt/files/shared_files.h"
 #include "ckpt/locks/descriptor_locks.h"
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
@@ -108,4 +112,26 @@ void locks_check(struct look *l, struct remote_locks *remote, struct holding *h,
 		look_report(l, RESOURCE_DIRECTORY_LOCK, h, NULL);
 	if (look_wants(l, RESOURCE_ANY_LOCK) && has_any_lock(remote, h, info))
 		look_report(l, RESOURCE_ANY_LOCK, h, NULL);
+}
+
+static bool has_lock_of_one_node(struct holding *h)
+{
+	const char *info = holding_info(h);
+	struct statfs fs;
+	struct statx st;
+
+	if (!info || !strstr(info, "\nlock:") || !holding_stat(h, &st) || S_ISREG(st.stx_mode))
+		return false;
+	/* Only a file server can fail to answer. */
+	return statfs(holding_link(h).s, &fs) < 0 || fs.f_type == FUSE_SUPER_MAGIC;
+}
+
+int locks_check_restored(struct snapshot *job, struct err *e)
+{
+	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
+		if (has_lock_of_one_node(h))
+			return err_set(e, -EBUSY,
+				       "the job holds a lock on %.200s, " SHARED_ONLY_AT_HOME,
+				       look_name(h));
+	return snapshot_error(job);
 }

@@ -10,5 +10,10 @@
 struct remote_locks locks_begin(const struct look *l);
 /* Checks the descriptor @h, whose fdinfo is @info. */
 void locks_check(struct look *l, struct remote_locks *remote, struct holding *h, const char *info);
+/*
+ * Looks at a job that has been restored away from home. Returns -EBUSY, with a message, if it has a
+ * lock that /mfs does not pass on to the file's node; else 0 or another negative errno.
+ */
+int locks_check_restored(struct snapshot *job, struct err *e);
 
 #endif

@@ -34,8 +34,9 @@ static const struct {
 	[RESOURCE_LISTENER] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES | VETOES, DISCOURAGES),
 		"{detail}, so balancing leaves the job where its clients find it.",
 		.veto = "{detail}, and its clients would not find it"},
-	[RESOURCE_AWAITED_PIPE] = {FOR(DISCOURAGES, 0, 0, 0),
-		MOVABLE_PIPE_AT_HOME("{detail}") ", so balancing leaves the job at home."},
+	[RESOURCE_AWAITED_PIPE] = {FOR(DISCOURAGES, 0, VETOES, 0),
+		MOVABLE_PIPE_AT_HOME("{detail}") ", so balancing leaves the job at home.",
+		.veto = "other programs would not find it at its named pipe {detail}"},
 	/* A checkpoint notes the numbers of these two, but a parked job may resume on any node. */
 	[RESOURCE_LOCKED_FILE] = {FOR(REFUSES, 0, REFUSES, REFUSES),
 		"{process} has locked a part of {file}: " LOCKED_MISMATCH ", so the job stays "

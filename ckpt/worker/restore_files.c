@@ -20,10 +20,13 @@
 #include "ckpt/files/later_mounts.h"
 #include "ckpt/files/open_files.h"
 #include "ckpt/files/saved_output.h"
+#include "ckpt/files/shared_files.h"
 #include "ckpt/images.pb-c.h"
 #include "ckpt/kept/outcome.h"
 #include "ckpt/kept/plan.h"
 #include "ckpt/kept/renamed.h"
+#include "ckpt/movable/locks.h"
+#include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/worker/destination.h"
 #include "common/cleanup.h"
@@ -261,6 +264,26 @@ static int protect_init(const struct destination *d)
 	return len ? former_init_protect(d->init, d->user.uid, shm) : 0;
 }
 
+/* The source of a move checks this, but a saved job has no source, and others may have come. */
+static int check_ties_to_home(struct destination *d)
+{
+	const unsigned int mappings = SHARED_MAPPED | SHARED_READ_MAPPING | SHARED_ELSEWHERE;
+	_cleanup_snapshot_ struct snapshot *job = NULL;
+	int r;
+
+	if (!d->checkpoint || !d->cmd->away_from || (d->kept && d->kept->stays_away))
+		return 0;
+	r = file_reader_become(&d->user);
+	if (r == 0) {
+		job = snapshot_take(d->w->cgroup);
+		r = locks_check_restored(job, &d->err);
+	}
+	if (r == 0)
+		r = shared_files_check(d->init, job, mappings, &d->err);
+	file_user_become_root();
+	return r == -EBUSY ? -ESTALE : r;
+}
+
 int destination_compare_files(struct destination *d)
 {
 	const struct open_files_job job = job_of(d);
@@ -270,6 +293,8 @@ int destination_compare_files(struct destination *d)
 	if (r < 0)
 		return err_sys(&d->err, r, "cannot protect the job's copy of mosix-init");
 	r = open_files_compare(&job, d->extra, d->ghosts, &d->err);
+	if (r == 0)
+		r = check_ties_to_home(d);
 	if (r == 0)
 		renamed_remove_stand_ins(d->renamed, &tree);
 	if (r == 0 && d->output_size)

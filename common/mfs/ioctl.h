@@ -112,6 +112,7 @@ enum mfs_use {
 	MFS_USE_READ = 1,
 	MFS_USE_WRITE = 2,
 	MFS_USE_GUESSED = 4, /* the server was too busy to look, and assumes a writer */
+	MFS_USE_MAP = 8,     /* a process of the server's node shares its pages */
 };
 
 /* Reports how processes on other nodes have opened the file, as bits of enum mfs_use. */

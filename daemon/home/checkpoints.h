@@ -39,7 +39,7 @@ struct job_checkpoints {
 
 	bool is_seen_running;    /* since its restore, mosixd's start and a former home's return */
 	uint32_t lost_on;        /* its node before the present recovery, or 0 */
-	bool goes_back;          /* only that node may have the numbers of its files */
+	uint32_t goes_back_to;   /* the only node that may restore it, or 0 */
 	bool has_told_of_wait;   /* of this recovery, for a node */
 	unsigned int recoveries; /* since the last checkpoint */
 	int64_t lease_usec;      /* when its copy will have stopped without a new lease */
@@ -102,6 +102,10 @@ void checkpoint_choose_fence(Mosix__JobSpec *s);
  * checkpoint's head. May start the job at home instead of on the node that balancing chose.
  */
 int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e);
+/* True if a node has failed to restore the job for the reason @why, which home would not have. */
+bool checkpoint_needs_home(const struct job *j, const char *why);
+/* Starts a new job again at home if its restore needs that. Returns false if it does not. */
+bool checkpoint_restore_at_home(struct job *j, const char *why);
 /* Makes the checks of a restore on a verified @head, and reports all that they find. */
 void checkpoint_examine(struct mosixd *d, const Mosix__JobSpec *caller,
 			const Mosix__CheckpointHead *head, bool is_of_other_home,

@@ -241,6 +241,8 @@ for node in n2 $(in_campaign n1); do
 		stays 'may not open again' "$node" 'os.open("file", os.O_WRONLY | os.O_CREAT, 0o444)'
 done
 try "nor one that listens" stays 'clients would not find it' n1 's = socket.create_server(("127.0.0.1", 0))'
+try "nor one that waits for others at a named pipe" \
+	stays 'would not find it at its named pipe' n1 'os.mkfifo("pipe"); os.open("pipe", os.O_RDWR)'
 
 full_disk() {
 	ledger_start 8 -n n2

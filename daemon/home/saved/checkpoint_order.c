@@ -106,6 +106,8 @@ static int sign_head(const struct job *j, const struct checkpoint_task *task,
 	uint8_t id[CHECKPOINT_ID_SIZE];
 
 	arc4random_buf(id, sizeof(id));
+	node.has_node = !j->spec->parent; /* a child has SavedChild.node */
+	node.node = j->copy.node;
 	node.has_criu_version = node.has_xfeatures = true;
 	node.criu_version = node_info(nodes_find(j->d, j->copy.node))->criu_version;
 	node.xfeatures = j->cpu_features.xfeatures;

@@ -193,14 +193,21 @@ void recovery_give_up(struct job *j)
 					  : "It was killed");
 }
 
-/* Such a locked file keeps its job from moving, so the node that has lost it has saved it too. */
+/*
+ * Returns true if only one node may restore the job, and has not been tried. A locked file with
+ * other numbers keeps its job from moving, so the node that has lost it has saved it too.
+ */
 static bool plan_way_back(struct job *j, const char *why)
 {
 	struct job_checkpoints *c = &j->checkpoints;
+	uint32_t node = 0;
 
-	c->goes_back =
-		!c->goes_back && why && strstr(why, NUMBERS_MISMATCH) && j->copy.node != c->lost_on;
-	return c->goes_back;
+	if (checkpoint_needs_home(j, why))
+		node = j->d->config.self;
+	else if (why && strstr(why, NUMBERS_MISMATCH) && j->copy.node != c->lost_on)
+		node = c->lost_on;
+	c->goes_back_to = c->goes_back_to ? 0 : node;
+	return c->goes_back_to;
 }
 
 /*
@@ -279,9 +286,8 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		}
 	} else {
 		j->end.reason[0] = '\0';
-		j->checkpoints.lost_on = 0;
-		j->checkpoints.goes_back = j->keeps_registers = false;
-		j->checkpoints.has_told_of_wait = false;
+		j->checkpoints.lost_on = j->checkpoints.goes_back_to = 0;
+		j->checkpoints.has_told_of_wait = j->keeps_registers = false;
 		(void)job_note_changed_registers(j);
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
 		(void)job_write_record(j);
@@ -343,6 +349,30 @@ static const struct node *find_node_that_keeps_files(const struct job *j, bool m
 	return first;
 }
 
+static uint32_t find_lost_node(const struct job *j)
+{
+	if (j->checkpoints.lost_on)
+		return j->checkpoints.lost_on;
+	return j->search ? job_search_record(j)->node : j->copy.node;
+}
+
+/*
+ * Returns the node that comes before all others, or 0. A job that has run at home may have ties
+ * there, such as clients, which only a move looks for. A locked job gets one try on its node.
+ */
+static uint32_t find_preferred_node(const struct job *j)
+{
+	const uint32_t lost_on = find_lost_node(j);
+
+	if (j->checkpoints.goes_back_to)
+		return j->checkpoints.goes_back_to;
+	if (TEST_NUMBER("recovery/node", 0))
+		return (uint32_t)TEST_NUMBER("recovery/node", 0);
+	if (lost_on == j->d->config.self)
+		return j->d->admin.drain ? 0 : lost_on;
+	return j->spec->lock && !j->checkpoints.lost_on ? lost_on : 0;
+}
+
 /*
  * Returns the best node that can restore the job, else any, else NULL. A node that cannot read
  * format 2 comes last.
@@ -353,9 +383,7 @@ static const struct node *choose_node(struct job *j)
 	struct balance_decision decision;
 	const bool may_adapt = !j->keeps_registers && needs_other_registers(j);
 	const struct node *newer = find_node_that_keeps_files(j, may_adapt);
-	struct node *n = nodes_find(j->d, j->checkpoints.goes_back
-						  ? j->checkpoints.lost_on
-						  : (uint32_t)TEST_NUMBER("recovery/node", 0));
+	struct node *n = nodes_find(j->d, find_preferred_node(j));
 
 	if (can_restore_on(n, j, may_adapt))
 		return n;
@@ -436,8 +464,7 @@ void recovery_record(struct job *j, const struct node *n)
 	const uint32_t gen = j->search ? job_search_record(j)->gen : j->copy.gen;
 	int r = 0;
 
-	if (!j->checkpoints.lost_on)
-		j->checkpoints.lost_on = j->search ? job_search_record(j)->node : j->copy.node;
+	j->checkpoints.lost_on = find_lost_node(j);
 	if (j->search)
 		job_refuse_late_changes(j);
 	job_search_end(j);

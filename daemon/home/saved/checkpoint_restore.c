@@ -12,6 +12,7 @@
 #include <sys/param.h>
 
 #include "ckpt/checkpoint/child_files.h"
+#include "ckpt/files/shared_files.h"
 #include "ckpt/process/verify_report.h"
 #include "ckpt/state/bound_names.h"
 #include "common/checkpoint/head.h"
@@ -25,13 +26,16 @@
 #include "daemon/cluster/dead_nodes.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/mount_news.h"
+#include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
+#include "daemon/home/record.h"
 #include "daemon/home/saved/checkpoint_key.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/save_notice.h"
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
+#include "daemon/home/start/start_order.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 
@@ -375,16 +379,33 @@ static int check_node(const struct node *n, const Mosix__CheckpointHead *head, s
 	return r == 0 && head ? compatibility_check_saved(head->node, n, NULL, e) : r;
 }
 
-/* A CPU with other registers may refuse the job, or keep it from home. */
-static bool is_better_at_home(const struct node *chosen, const Mosix__CheckpointHead *head)
+/*
+ * A job that was saved at home may have ties there, such as clients, which only a move looks for.
+ * A CPU with other registers may refuse the job, or keep it from home.
+ */
+static bool is_better_at_home(const struct job *j, const Mosix__JobStart *m,
+			      const Mosix__CheckpointHead *head)
 {
-	const struct node *home = nodes_find(chosen->d, chosen->d->config.self);
+	const struct node *home = nodes_find(j->d, j->d->config.self);
 	struct cpu saved;
 
-	if (!head || chosen->d->admin.drain)
+	if (!head || j->d->admin.drain || check_node(home, head, NULL) < 0)
 		return false;
+	/* Up to 0.9.0, a checkpoint did not name its node. */
+	if ((!head->node->has_node || head->node->node == head->spec->home) && !m->best &&
+	    !j->spec->queue)
+		return true;
 	saved = cpu_of_node(head->node);
-	return compatibility_changes_registers(&saved, chosen) && check_node(home, head, NULL) == 0;
+	return compatibility_changes_registers(&saved, nodes_find(j->d, j->copy.node));
+}
+
+static const struct node *assign_to_home(struct job *j)
+{
+	const struct node *home = nodes_find(j->d, j->d->config.self);
+
+	j->copy.node = j->start_node = home->number;
+	j->start.epoch = node_epoch(home);
+	return home;
 }
 
 /*
@@ -405,13 +426,11 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m,
 			    "%s has a MOSIX that is too old for this restore; upgrade it",
 			    node_title(j->d, chosen->number));
 	j->placement.by_policy = false;
-	if ((r == 0 && !is_better_at_home(chosen, head->fields)) || (m->node && *m->node) ||
+	if ((r == 0 && !is_better_at_home(j, m, head->fields)) || (m->node && *m->node) ||
 	    !job_spec_allows(j->spec, home->number))
 		return r;
-	j->copy.node = j->start_node = home->number;
-	j->start.epoch = node_epoch(home);
 	cpu_done(&j->cpu_features);
-	r = job_note_cpu(j, node_info(home));
+	r = job_note_cpu(j, node_info(assign_to_home(j)));
 	return r < 0 ? err_sys(e, r, "Cannot start the job") : check_node(home, head->fields, e);
 }
 
@@ -439,6 +458,32 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	if (r == 0 && head.fields && take_head(j, head.fields) < 0)
 		r = err_sys(e, -ENOMEM, "Cannot start the job");
 	return r;
+}
+
+bool checkpoint_needs_home(const struct job *j, const char *why)
+{
+	return why && strstr(why, SHARED_ONLY_AT_HOME) && !j->life.is_killed &&
+	       j->copy.node != j->d->config.self && job_spec_allows(j->spec, j->d->config.self);
+}
+
+/* family_restore.c does this for a child. */
+bool checkpoint_restore_at_home(struct job *j, const char *why)
+{
+	const struct node *home = nodes_find(j->d, j->d->config.self);
+	struct err e;
+
+	if (j->spec->parent || !checkpoint_needs_home(j, why) ||
+	    checkpoint_check_node(home, NULL) < 0 ||
+	    compatibility_check_saved(node_info(home), home, &j->cpu_features, NULL) < 0)
+		return false;
+	err_set(&e, 0, "the job is restored at home instead of on %s: %s",
+		node_title(j->d, j->copy.node), why);
+	deputy_send_notice(j, e.text);
+	j->copy.gen++;
+	assign_to_home(j);
+	j->queued.grant = 0;
+	j->queued.node_journal = job_node_journal(j);
+	return job_write_record(j) == 0 && job_send_start(j) >= 0;
 }
 
 int checkpoint_send_restore(const struct job *j, const Mosix__GuestStart *m,

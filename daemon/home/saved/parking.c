@@ -33,15 +33,18 @@
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
 #include "daemon/home/ways.h"
+#include "job/container/private_mounts.h"
 
 #define RECORD_RETRY_SECONDS 1.0
 #define MODEST_AFTER_MS TEST_NUMBER("park/modest-ms", 600000)
+#define AWAITS_HOME_MS 300000 /* after which the other program may have ended */
 #define BACKOFF_MAX_SECONDS 600u
 
 struct parking {
 	ProtobufCBinaryData packed; /* j->checkpoints.parked, for the record */
 	struct requester who;       /* waits for the parking or the resume */
 	int64_t since_ms;
+	int64_t needs_home_until_ms;
 	uint64_t grant;
 	uint64_t journal; /* NodeInfo.journal of the node on which it resumes; 0 = not known */
 	uint64_t pass;    /* the first one that must have found the image, if it is there */
@@ -152,6 +155,8 @@ bool job_can_resume_on(const struct job *j, const struct node *n)
 	const int r = check_node(j, n, NULL);
 
 	/* Only the job's user may try those. */
+	if (!n->self && clock_ms() < j->checkpoints.parking->needs_home_until_ms)
+		return false;
 	if (compatibility_strands(j->spec, &j->cpu_features, n) ||
 	    (j->keeps_registers && compatibility_changes_registers(&j->cpu_features, n)))
 		return false;
@@ -322,6 +327,9 @@ static bool parking_new(struct job *j, Mosix__Parking *facts)
 	}
 	j->checkpoints.parked = facts;
 	p->since_ms = clock_ms();
+	/* Balancing would not have taken the job away either. */
+	if (facts->node == j->d->config.self && private_mounts_find(j->spec, &(struct err){0}))
+		p->needs_home_until_ms = INT64_MAX;
 	p->who = nobody;
 	timer_init(&p->review, on_review, j);
 	timer_init(&p->backoff, on_backoff_over, j);
@@ -456,6 +464,8 @@ void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m)
 {
 	if (m->error) {
 		j->checkpoints.parking->was_refused = m->refused;
+		if (checkpoint_needs_home(j, m->text))
+			j->checkpoints.parking->needs_home_until_ms = clock_ms() + AWAITS_HOME_MS;
 		j->keeps_registers |= m->text && strstr(m->text, CPU_OWN_KIND);
 		JOB_STEP(j, START_FAILED, .text = m->text);
 		return;

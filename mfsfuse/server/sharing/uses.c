@@ -44,7 +44,8 @@ static int add_local_use(void *arg, const struct proc_file *file)
 	struct use_search *search = arg;
 
 	if (file->dev == search->dev && file->ino == search->ino)
-		search->uses |= file->writable ? MFS_USE_WRITE : MFS_USE_READ;
+		search->uses |= (file->writable ? MFS_USE_WRITE : MFS_USE_READ) |
+				(file->mapped ? MFS_USE_MAP : 0);
 	return 0;
 }
 
