@@ -442,10 +442,31 @@ static void recover(struct mosixd *d, struct waiting_job *w)
 	step(d, w, LIFE_ON_ACCEPTED);
 }
 
+/* A task may start before the disk has its entry, without which it would get no further try. */
+static void add_missing_task(const struct job *j)
+{
+	const Mosix__QueueOptions *q = j->spec->queue;
+	const struct waiting_job *w = q && !waiting_find(j->id) ? waiting_find(q->array_job) : NULL;
+	const uint64_t position = w ? j->id - q->array_job - 1 : 0;
+	struct waiting_job *task;
+
+	if (!w || !w->array || position >= w->array->count)
+		return;
+	task = waiting_add_task(w, (uint32_t)position);
+	if (!task)
+		abort();
+	task->record->retries = q->retries;
+	task->record->tries = q->tries;
+	task->record->gen = j->copy.gen + 1;
+	waiting_save(task);
+}
+
 void turns_recover(struct mosixd *d)
 {
 	daemon_state = d;
 	timer_init(&ending, end_doomed, NULL);
+	for (const struct job *j = jobs_first(d); j; j = j->hh.next)
+		add_missing_task(j);
 	for (struct waiting_job *w = waiting_first(), *next; w; w = next) {
 		next = w->hh.next;
 		recover(d, w);
