@@ -49,6 +49,9 @@ static int on_start_result(struct copy *c, Mosix__GuestStartResult *m)
 		return -EPROTO;
 	if (c->state != MOSIX__GUEST_STATE__GUEST_STARTING)
 		return 0;
+	/* This node's scratch disk may be full or broken, so let home try another node. */
+	if (c->has_scratch && !c->inherited && m->error && !m->pid && !m->own_fault)
+		m->has_refused = m->refused = true;
 	/* Without a trace here, the queue could start a program again that has begun. */
 	if (m->error && m->pid && c->need.cpus)
 		copy_kill(c);

@@ -139,6 +139,8 @@ foreign_scratch() {
 	lab sh n2 sh -c "mkdir -p $scratch/1.999999.1; chown alice $scratch"
 	crash n2
 	wait_for 20 no_scratch "only root can enter"
+	assert_eq "$(here mosix-run --on n2 --or-home --scratch hostname)" n1
+	wait_for 10 log_has n1 "was refused by n2: .*only root can enter"
 	lab sh n2 test -e $scratch/1.999999.1
 	lab sh n2 sh -c "rm -r $scratch; echo '/srv all ro' >/etc/mosix/exports; systemctl reload mosixd"
 	wait_for 20 no_scratch "exports of n2"
