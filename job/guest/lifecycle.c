@@ -48,6 +48,7 @@
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
 #include "job/guest/lent_pipes.h"
+#include "job/guest/tether/stat_calls.h"
 
 #define FAMILY_BOOST 10 /* nice levels */
 #define GROUND_TICKS 50 /* ticks of 0.2 ms to wait for init to hand the terminal over */
@@ -360,6 +361,8 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		life.init_spec.tether = tether->filter;
 		life.init_spec.tether_size = tether->len * sizeof(*tether->filter);
 	}
+	if (tether && stat_view_is_away(&g->copy.view) && (r = stat_calls_check_node(e)) < 0)
+		return r;
 	job_spec_to_stdio(g->copy.spec, &stdio);
 	r = streams_create(g->streams, &stdio.spec, child, e);
 	if (r < 0)

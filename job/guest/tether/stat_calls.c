@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -17,6 +18,7 @@
 #include <sys/syscall.h>
 #include <sys/user.h>
 #include <time.h>
+#include <linux/filter.h>
 #include <linux/futex.h>
 #include <linux/seccomp.h>
 
@@ -29,6 +31,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/mfs/disk_marks.h"
+#include "common/system/child.h"
 #include "common/system/proc_maps.h"
 #include "job/guest/tether/traced_call.h"
 #include "job/watcher/likeness.h"
@@ -59,6 +62,35 @@ const char *stat_call_explain(int error)
 		return "this node allows no tether";
 	return error == -ENOSPC ? "this node cannot tell more of home's disks apart"
 				: strerror(-error);
+}
+
+static int try_tether(void *unused)
+{
+	struct sock_filter allow = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW);
+	const struct sock_fprog filter = {1, &allow};
+	sigset_t all;
+
+	/* A signal would stop it, while its tracer waits for its end. */
+	sigfillset(&all);
+	(void)sigprocmask(SIG_SETMASK, &all, NULL);
+	return ptrace(PTRACE_TRACEME, 0, NULL, NULL) < 0 ||
+	       syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, TETHER_FLAGS, &filter) < 0;
+}
+
+int stat_calls_check_node(struct err *e)
+{
+	_Alignas(16) static char stack[64 << 10];
+	const pid_t child =
+		clone(try_tether, stack + sizeof(stack), CLONE_VM | CLONE_VFORK | SIGCHLD, NULL);
+
+	if (child < 0)
+		return err_sys(e, -errno, "cannot start a process");
+	if (child_wait(child) == 0)
+		return 0;
+	return err_set(e, -ENOTSUP,
+		       "cannot give the job its home's device and inode numbers: this node forbids "
+		       "tracing (kernel.yama.ptrace_scope) or seccomp listeners; choose another "
+		       "node, or use mosix-run --no-tether");
 }
 
 static void let_go_on(const struct caller *c, int error)

@@ -18,6 +18,7 @@
 #ifndef MOSIX_JOB_GUEST_TETHER_STAT_CALLS_H
 #define MOSIX_JOB_GUEST_TETHER_STAT_CALLS_H
 
+#include "common/err.h"
 #include "common/system/held_call.h"
 #include "job/guest/inspector.h"
 
@@ -39,6 +40,9 @@ struct stat_outcome {
 bool stat_call_is_known(int number);
 /* Puts such an error into words. -EBUSY stands for a tether that could not be installed. */
 const char *stat_call_explain(int error);
+
+/* Tries out whether a program that starts here can get a shim. Returns 0 or a negative errno. */
+int stat_calls_check_node(struct err *e);
 
 /* Takes a struct stat_call, and gives a struct stat_outcome. */
 extern const struct inspection stat_calls;
