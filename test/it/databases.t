@@ -281,6 +281,13 @@ drained() {
 }
 try "a drain moves a job with such a file, and mosix-run warns" drained
 
+spread_word_by_word() {
+	trap no_fail_points EXIT
+	test_number ckpt.proc-mem error
+	spread
+}
+try "processes and programs also leave if only PTRACE_POKEDATA writes read-only pages" spread_word_by_word
+
 cannot_leave() { # FAIL-POINT
 	trap no_fail_points EXIT
 	start '-n n1' "$connect; $create" "$finish"

@@ -71,16 +71,3 @@ cluster_made() {
 	wait_for 60 alive 1
 	wait_for 60 alive 2
 }
-
-family_spread() { # HOME AWAY
-	on "$1" sh -c 'cat >/home/alice/pool.py' <<-'PY'
-		import multiprocessing, subprocess
-		def square(n):
-		    while " / fuse" not in open("/proc/mounts").read(): sum(range(300000))
-		    return n * n
-		subprocess.run("grep -c ' / fuse' /proc/mounts", shell=True)
-		with multiprocessing.Pool(1) as pool: print(sum(pool.map(square, range(20))))
-	PY
-	assert_eq "$(as_alice "$1" "timeout 100 mosix-run --spread --on vm$2 --send sh python3 pool.py </dev/null 2>&1 | cat")" \
-		$'1\n2470'
-}
