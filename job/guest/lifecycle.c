@@ -419,7 +419,10 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	}
 	if (!g->assignment->relays_descriptors)
 		descriptor_spec_drop(g->copy.spec);
-	r = start_container(g, bundle, &e);
+	r = job_copy_check_fence(&g->copy, &e);
+	life.own_fault = r == -EALREADY;
+	if (r == 0)
+		r = start_container(g, bundle, &e);
 	if (r >= 0) {
 		r = guest_job_adopt(g, g->copy.init, &e);
 		life.has_begun = r < 0;
