@@ -25,7 +25,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "ckpt/time/time_namespace.h"
+#include "ckpt/process/time_namespace.h"
 #include "ckpt/worker.pb-c.h"
 
 /* The frames (ckpt/transfer/transfer.h) at which both workers read their clocks. */

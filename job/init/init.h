@@ -32,7 +32,7 @@
 #include <sys/types.h>
 
 #include "ckpt/preload/environment.h"
-#include "ckpt/time/time_namespace.h"
+#include "ckpt/process/time_namespace.h"
 #include "common/pack.h"
 #include "job/init/script_digest.h"
 #include "job/link/link.h"
