@@ -73,10 +73,7 @@ Files are written at home, whichever node runs the job, so the timestamps that m
 come from the home's clock. Programs read the clock of the node where they run, so keep the clocks
 synchronised.
 
-Unless *TMPDIR* is set, compilers keep their temporary files in _/dev/shm_. That is the job's own
-memory, so they cause no network traffic. Files that remain, as after a crash, go to the _/dev/shm_
-of the home. Set *TMPDIR* to _/tmp_ if memory is too small for a large link step. A line that names
-_/dev/shm_ gets that of the home, as with *mosix-run --home-shm*.
+A line that names _/dev/shm_ gets that of the home, as with *mosix-run --home-shm*.
 
 *mosix-make* loads a small library into make with *LD_PRELOAD*. A statically linked make therefore
 runs everything at home.

@@ -16,10 +16,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "ckpt/process/own_shm.h"
 #include "cli/deputy/after_split.h"
 #include "cli/deputy/ties.h"
-#include "cli/make/recipe_line.h"
 #include "cli/run/deputy.h"
 #include "cli/run/user/open_file.h"
 #include "common/cleanup.h"
@@ -204,18 +202,10 @@ static bool run_as_child(const struct program *p, struct deputy_end *ret)
 				      .argv = p->argv,
 				      .inherits = true,
 				      .automatic = &automatic};
-	/* A compiler's temporary files need not cross the network. */
-	const bool has_own_tmp = make_line_compiles(p->argv) && !getenv("TMPDIR");
-	struct deputy *d;
-	bool has_begun;
+	struct deputy *d = deputy_new(&opts);
+	const bool has_begun = d && serve_child(d, opts.name, ret);
 
-	if (has_own_tmp)
-		setenv("TMPDIR", OWN_SHM_IN_FAMILY, false);
-	d = deputy_new(&opts);
-	has_begun = d && serve_child(d, opts.name, ret);
 	deputy_free(d);
-	if (has_own_tmp)
-		unsetenv("TMPDIR");
 	return has_begun;
 }
 

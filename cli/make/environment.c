@@ -8,8 +8,6 @@
 
 #define PRELOAD "LD_PRELOAD="
 #define FLAGS "MAKEFLAGS="
-/* Each job has its own /dev/shm, which moves with it. */
-#define OWN_TMP "TMPDIR=/dev/shm"
 
 static bool starts_with(const char *text, const char *with)
 {
@@ -118,12 +116,10 @@ char **make_env_copy(char *const env[], unsigned int how)
 		n++;
 	room += (list ? strlen(list) : 0) + (flags ? strlen(flags) : 0);
 	room += c.own ? strlen(c.own) : 0;
-	c.env = malloc((n + 3) * sizeof(*c.env) + room);
+	c.env = malloc((n + 2) * sizeof(*c.env) + room);
 	if (!c.env)
 		return NULL;
-	c.text = (char *)(c.env + n + 3);
-	if (how & MAKE_ENV_OWN_TMP && !env_value(env, "TMPDIR"))
-		c.env[c.count++] = (char *)OWN_TMP;
+	c.text = (char *)(c.env + n + 2);
 	if (c.own && how & (MAKE_ENV_LOADED | MAKE_ENV_UNLOADED))
 		copy_preload(&c, list ? list : "");
 	for (; *env; env++)

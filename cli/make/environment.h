@@ -22,7 +22,6 @@ enum {
 	MAKE_ENV_LOADED = 1 << 1,       /* put our library first in LD_PRELOAD */
 	MAKE_ENV_CLEAN = 1 << 2,        /* remove the variables above */
 	MAKE_ENV_NO_JOBSERVER = 1 << 3, /* remove -j and --jobserver-* from MAKEFLAGS */
-	MAKE_ENV_OWN_TMP = 1 << 4,      /* if TMPDIR is unset, set it to the job's /dev/shm */
 };
 
 /*

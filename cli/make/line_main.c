@@ -131,7 +131,7 @@ static int run_line_as_job(const struct line *l)
 	};
 	_cleanup_free_ char *nodes = strdup(getenv(MAKE_ENV_NODES) ? getenv(MAKE_ENV_NODES) : "");
 	/* The jobserver's pipe exists only on this node, so a make in the job cannot use it. */
-	unsigned int env = MAKE_ENV_CLEAN | MAKE_ENV_NO_JOBSERVER;
+	const unsigned int env = MAKE_ENV_CLEAN | MAKE_ENV_NO_JOBSERVER;
 	_cleanup_free_ char **changed = NULL;
 	char **before = environ;
 	char name[64];
@@ -141,9 +141,6 @@ static int run_line_as_job(const struct line *l)
 	opts.name = name;
 	while (l->argv[opts.argc])
 		opts.argc++;
-	if (make_line_compiles(l->argv))
-		env |= MAKE_ENV_OWN_TMP;
-	opts.has_own_tmpdir = !getenv("TMPDIR");
 	changed = make_env_copy(before, env);
 	if (!changed || !nodes)
 		return -ENOMEM;

@@ -32,8 +32,6 @@ static const char *const light[] = {
 /* Commands that gain privileges, which is impossible in a job. */
 static const char *const privileged[] = {"sudo", "doas", "su", "pkexec", NULL};
 
-static const char *const compilers[] = {"cc", "c++", "gcc", "g++", "clang", "clang++", NULL};
-
 static const char *base_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -220,37 +218,6 @@ static bool is_light(const char *script)
 		if (!word_list_has(light, base_of(w.word)))
 			return false;
 	return !w.odd;
-}
-
-/* Also recognises names like "x86_64-linux-gnu-gcc-14". */
-static bool is_compiler(const char *path)
-{
-	const char *base = base_of(path);
-	char name[WORD_MAX], *dash;
-
-	snprintf(name, sizeof(name), "%s", base);
-	dash = strrchr(name, '-');
-	if (dash && dash[1] && dash[1 + strspn(dash + 1, "0123456789.")] == '\0')
-		*dash = '\0';
-	dash = strrchr(name, '-');
-	return word_list_has(compilers, dash ? dash + 1 : name);
-}
-
-bool make_line_compiles(char *const argv[])
-{
-	const char *script = script_of(argv);
-	struct words w = {.at = script, .begins = true};
-	bool compiles = false;
-
-	if (!script)
-		return argv[0] && is_compiler(argv[0]);
-	while (next_command(&w)) {
-		if (is_compiler(w.word))
-			compiles = true;
-		else if (!word_list_has(light, base_of(w.word)))
-			return false;
-	}
-	return compiles && !w.odd && !strstr(script, "TMPDIR");
 }
 
 enum make_line make_line_kind(char *const argv[], const char *patterns)

@@ -23,12 +23,6 @@ enum make_line {
 enum make_line make_line_kind(char *const argv[], const char *patterns);
 
 /*
- * Returns true if only a compiler creates temporary files in this line. A compiler deletes them
- * unless it crashes, so no other line looks for them.
- */
-bool make_line_compiles(char *const argv[]);
-
-/*
  * Finds the line's main program, as a name for the job: "gcc" in "cd x && A=b /usr/bin/gcc -c y.c".
  */
 void make_line_name(char *const argv[], char *ret, size_t size);

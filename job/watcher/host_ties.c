@@ -10,13 +10,10 @@
 #include <linux/kcmp.h>
 
 #include "ckpt/process/far_semaphore.h"
-#include "ckpt/process/own_shm.h"
 #include "ckpt/process/relayed_name.h"
 #include "ckpt/process/snapshot.h"
 #include "common/fd.h"
 #include "job/container/descriptor_spec.h"
-
-#define ENVIRONMENT_MAX (1u << 20) /* bytes */
 
 static bool is_same_file(const struct holding *h, pid_t pid, int fd)
 {
@@ -45,25 +42,12 @@ static bool is_tied_input(const struct holding *h, const Mosix__JobSpec *spec,
 		(proc_stat(h->pid, &st) < 0 || !is_same_file(h, st.parent, h->number)));
 }
 
-static bool has_private_tmp(pid_t pid)
-{
-	static const char variable[] = "TMPDIR=" OWN_SHM_IN_FAMILY;
-	_cleanup_free_ char *text = NULL;
-	size_t len;
-
-	return file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) <
-		       0 ||
-	       memmem(text, len, variable, strlen(variable));
-}
-
 const char *host_ties_of_program(pid_t pid, const Mosix__JobSpec *spec, const struct stdio *stdio)
 {
 	_cleanup_snapshot_ struct snapshot *s = NULL;
 
 	if (!spec->automatic)
 		return NULL;
-	if (has_private_tmp(pid))
-		return "shares the temporary files of a compiler that has left; set TMPDIR";
 	s = snapshot_take_of(&pid, 1);
 	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);)
 		if (is_tied_input(h, spec, stdio))

@@ -10,7 +10,7 @@
 #include "job/container/stdio_ends.h"
 #include "proto/mosix.pb-c.h"
 
-/* Looks at the inputs and the environment of process @pid. Returns NULL if @spec is a root. */
+/* Looks at the inputs of process @pid. Returns NULL if @spec is a root. */
 const char *host_ties_of_program(pid_t pid, const Mosix__JobSpec *spec, const struct stdio *stdio);
 /* Looks at a running process that is to leave with @top, whose @file_fds become streams. */
 const char *host_ties_of_process(pid_t pid, pid_t top, const uint32_t *file_fds, size_t count);

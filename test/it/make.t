@@ -139,18 +139,15 @@ places() {
 }
 try "each kind of line runs as a job or at home, as it should" places
 
-# Temporary files that only the compiler reads again do not cross the network.
 temporary_files() {
-	on_n1 sh -c 'mkdir -p own && cat >own/gcc && chmod +x own/gcc && cp own/gcc own/other' <<-'SH'
+	on_n1 sh -c 'mkdir -p own && cat >own/gcc && chmod +x own/gcc' <<-'SH'
 		#!/bin/sh
-		f=$(mktemp) && echo "$f" && rm "$f"
+		echo "${TMPDIR-unset}"
 	SH
-	on_n1 sh -c 'printf "cc: ; @own/gcc\nother: ; @own/other\n" >own.mk'
-	assert_match "$(on_n1 mosix-make -f own.mk cc)" '^/dev/shm/'
-	assert_match "$(on_n1 mosix-make -f own.mk other)" '^/tmp/'
-	assert_match "$(on_n1 env TMPDIR=/var/tmp mosix-make -f own.mk cc)" '^/var/tmp/'
+	on_n1 sh -c 'echo "all: ; @own/gcc" >own.mk'
+	assert_eq "$(on_n1 mosix-make -f own.mk)" unset
 }
-try "compilers keep their temporary files in /dev/shm" temporary_files
+try "a compiler's name gives a line no other TMPDIR" temporary_files
 
 nodes() {
 	on_n1 mosix-make --nodes n3 -v -f where.mk line >"$test_tmp/out" 2>"$test_tmp/err"

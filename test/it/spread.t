@@ -104,6 +104,14 @@ compiles() {
 }
 try "a compiler leaves at once, also after it was asked for its version" compiles
 
+named_like_a_compiler() {
+	gives away <<-'SH'
+		program far-g++ <<<'file=$(mktemp); where >$file; echo $file'
+		spread 'file=$(far-g++); cat $file; rm $file'
+	SH
+}
+try "whatever its name, its relatives find its temporary files" named_like_a_compiler
+
 inherits() {
 	gives $'away\nsame' <<-'SH'
 		program far /usr/bin/python3 <<-'PY'

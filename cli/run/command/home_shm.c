@@ -91,6 +91,5 @@ bool home_shm_is_named(const struct run_opts *o, const char *program, const char
 		if (is_named_in(*word))
 			return true;
 	return path_is_within(cwd, OWN_SHM_USUAL) || (o->output && is_named_in(o->output)) ||
-	       (!o->has_own_tmpdir && is_tmpdir()) || is_named_in_argument(o->argv) ||
-	       is_named_in_shell_script(program);
+	       is_tmpdir() || is_named_in_argument(o->argv) || is_named_in_shell_script(program);
 }

@@ -81,7 +81,6 @@ struct run_opts {
 	bool own_ipc;
 	bool resident, scratch;
 	bool home_shm, own_shm; /* with neither, cli/run/command/home_shm.h decides */
-	bool has_own_tmpdir;    /* TMPDIR is not the user's, and implies nothing */
 	bool spread;            /* the job's processes may leave one by one */
 	bool wide;              /* its pools get the size of the cluster */
 	char **send;            /* patterns for the programs that always may */

@@ -105,30 +105,6 @@ static void test_patterns(void **state)
 	assert_int_equal(make_line_kind(direct, "vmlin?x"), MAKE_LINE_LOCAL);
 }
 
-static bool compiles(const char *script)
-{
-	char *const argv[] = {(char *)"sh", (char *)"-c", (char *)script, NULL};
-
-	return make_line_compiles(argv);
-}
-
-static void test_compilers(void **state)
-{
-	static const char *const direct[] = {"cc", "/usr/bin/gcc", "g++", "clang++-19",
-					     "x86_64-linux-gnu-gcc-14"};
-	static const char *const others[] = {"gcc-ar", "ld", "sort", "ccache", "cpp-gccx", "-", ""};
-
-	for (size_t i = 0; i < ARRAY_SIZE(direct); i++)
-		assert_true(make_line_compiles((char *const[]){(char *)direct[i], NULL}));
-	for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-		assert_false(make_line_compiles((char *const[]){(char *)others[i], NULL}));
-	assert_true(compiles("set -e; echo CC; cd x && gcc -c x.c; mv x.o y.o"));
-	assert_false(compiles("gcc -E x.c | sort >y"));
-	assert_false(compiles("gcc -S x.c -o $TMPDIR/x.s"));
-	assert_false(compiles("gcc -c x.c `flags`"));
-	assert_false(compiles("echo gcc"));
-}
-
 static void test_names(void **state)
 {
 	char *sh[] = {(char *)"/bin/sh", (char *)"-c",
@@ -188,16 +164,6 @@ static void test_preload(void **state)
 	check(none, MAKE_ENV_CLEAN | MAKE_ENV_UNLOADED, "A", "b");
 }
 
-static void test_temporary_files(void **state)
-{
-	static const char *const unset[] = {"A=b", NULL}, *const set[] = {"TMPDIR=/x", NULL};
-
-	check(unset, MAKE_ENV_OWN_TMP, "TMPDIR", "/dev/shm");
-	check(unset, MAKE_ENV_OWN_TMP, "A", "b");
-	check(unset, MAKE_ENV_CLEAN, "TMPDIR", NULL);
-	check(set, MAKE_ENV_OWN_TMP, "TMPDIR", "/x");
-}
-
 static void test_jobserver(void **state)
 {
 	static const struct {
@@ -230,8 +196,6 @@ int main(void)
 		cmocka_unit_test(test_names),
 		cmocka_unit_test(test_preload),
 		cmocka_unit_test(test_jobserver),
-		cmocka_unit_test(test_compilers),
-		cmocka_unit_test(test_temporary_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
