@@ -27,6 +27,8 @@ The following run at home, as they would with plain make:
 - lines that use *sudo*, *doas*, *su* or *pkexec*, because no program can gain privileges in a job
   (use *--local* for other set-user-ID programs);
 - lines that match a *--local* pattern;
+- all lines of a make that has inherited a descriptor above 2, as with *3>log* or *<(*...*)*;
+- all lines of a make that has its own root directory or mounts, as in a sandbox;
 - all lines while no daemon runs on this node, and any line whose job the daemon refuses.
 
 A makefile's own *SHELL*, *.SHELLFLAGS* and *.ONESHELL* work as usual. *$(SHELL)* and *MAKEFLAGS*

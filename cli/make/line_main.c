@@ -5,6 +5,7 @@
  * home instead if the line needs that, or if no job can be started.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/number.h"
+#include "common/system/mountinfo.h"
 #include "common/system/proc.h"
 #include "common/version.h"
 
@@ -68,6 +70,36 @@ static bool is_shell_function(void)
 		return false;
 	return stat(proc_path(getppid(), "fd/1").s, &parents) < 0 || parents.st_dev != own.st_dev ||
 	       parents.st_ino != own.st_ino;
+}
+
+/* All lines share them, and a job would read ahead in a pipe or get an offset of its own. */
+static bool has_further_descriptors(void)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+
+	if (proc_fds_open(&f, getpid()) < 0)
+		return true;
+	while (proc_fds_next(&f))
+		if (f.number > STDERR_FILENO && fcntl(f.number, F_GETFD) == 0)
+			return true;
+	return false;
+}
+
+/* A job would look its paths up in the files of process 1. */
+static bool has_own_mounts(void)
+{
+	_cleanup_free_ char *own = NULL, *usual = NULL;
+
+	return mountinfo_read(0, &own) == 0 && mountinfo_read(1, &usual) == 0 &&
+	       strcmp(own, usual) != 0;
+}
+
+/* Returns what the line inherits that a job would not get, or NULL. */
+static const char *find_tie(void)
+{
+	if (has_further_descriptors())
+		return "a descriptor above 2; close it if no line needs it";
+	return has_own_mounts() ? "its own root directory or mounts" : NULL;
 }
 
 /* Parses the list of allowed nodes, whose names mosix-make has already turned into numbers. */
@@ -155,6 +187,7 @@ static int run_line_as_job(const struct line *l)
 
 int main(int argc, char **argv)
 {
+	const char *tie;
 	struct line l;
 	int r;
 
@@ -168,6 +201,9 @@ int main(int argc, char **argv)
 		return run_here(&l, MAKE_ENV_LOADED);
 	if (is_shell_function())
 		return run_here(&l, MAKE_ENV_CLEAN);
-	r = run_line_as_job(&l);
+	tie = find_tie();
+	if (tie && getenv(MAKE_ENV_VERBOSE))
+		fprintf(stderr, "mosix-make: a line runs here, because make has %s\n", tie);
+	r = tie ? -ENOTSUP : run_line_as_job(&l);
 	return r < 0 ? run_here(&l, MAKE_ENV_CLEAN) : r;
 }

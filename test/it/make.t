@@ -149,6 +149,18 @@ temporary_files() {
 }
 try "a compiler's name gives a line no other TMPDIR" temporary_files
 
+inherited() {
+	lab push n1 - /home/alice/inherits.mk <<-'MK'
+		both: first second
+		first second: ; @sh -c 'read -r word <&4; echo $@ $$word >&3'
+		mounts: ; @sort own/covered
+	MK
+	assert_eq "$(on_n1 bash -c 'mosix-make -f inherits.mk 3>&1 4< <(seq 2)' | xargs)" "first 1 second 2"
+	assert_eq "$(on_n1 unshare -cm --keep-caps sh -ec 'mkdir -p own; echo outside >own/covered; mount -t tmpfs none own
+		echo inside >own/covered; mosix-make -f inherits.mk mounts')" inside
+}
+try "lines get make's further descriptors and its own mounts" inherited
+
 nodes() {
 	on_n1 mosix-make --nodes n3 -v -f where.mk line >"$test_tmp/out" 2>"$test_tmp/err"
 	assert_eq "$(cat "$test_tmp/out")" job
