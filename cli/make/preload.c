@@ -26,6 +26,20 @@ typedef int spawn_fn(pid_t *restrict, const char *restrict, const posix_spawn_fi
 static spawn_fn *real_spawn;
 static bool is_make;
 
+/* A makefile must see the user's LD_PRELOAD, or none. main() has the same array as environ. */
+static void hide_library(void)
+{
+	static char **changed; /* owns the new value */
+	size_t i = 0;
+
+	changed = make_env_copy(environ, MAKE_ENV_UNLOADED);
+	if (!changed)
+		return;
+	for (; changed[i] && environ[i]; i++)
+		environ[i] = changed[i];
+	environ[i] = NULL;
+}
+
 __attribute__((constructor)) static void preload_init(void)
 {
 	const char *exe = getenv(MAKE_ENV_EXE);
@@ -35,6 +49,18 @@ __attribute__((constructor)) static void preload_init(void)
 	*(void **)&real_spawn = dlsym(RTLD_NEXT, "posix_spawn");
 	is_make = exe && n > 0 && (size_t)n < sizeof(own) && strlen(exe) == (size_t)n &&
 		  memcmp(own, exe, (size_t)n) == 0;
+	if (is_make)
+		hide_library();
+}
+
+/* make executes itself again when it has remade a makefile. */
+int execvp(const char *file, char *const argv[])
+{
+	char **env = is_make ? make_env_copy(environ, MAKE_ENV_LOADED) : NULL;
+
+	execvpe(file, argv, env ? env : environ);
+	free(env);
+	return -1;
 }
 
 static bool is_program(const char *path)
@@ -65,7 +91,9 @@ static char **line_argv(const char *path, char *const argv[])
  */
 static unsigned int env_flags_for(enum make_line kind)
 {
-	return kind == MAKE_LINE_JOB ? MAKE_ENV_UNLOADED : MAKE_ENV_UNLOADED | MAKE_ENV_CLEAN;
+	if (kind == MAKE_LINE_MAKE)
+		return MAKE_ENV_LOADED;
+	return kind == MAKE_LINE_JOB ? 0 : MAKE_ENV_CLEAN;
 }
 
 /* Overrides the C library's function. */
@@ -82,7 +110,7 @@ int posix_spawn(pid_t *restrict pid, const char *restrict path,
 	/* Leave a command that cannot be run to make, which reports the error. */
 	if (is_make && argv[0] && is_program(path))
 		kind = make_line_kind(argv, getenv(MAKE_ENV_LOCAL));
-	if (kind != MAKE_LINE_MAKE)
+	if (is_make)
 		env = make_env_copy(envp, env_flags_for(kind));
 	if (env && kind == MAKE_LINE_JOB)
 		line = line_argv(path, argv);

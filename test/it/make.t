@@ -257,6 +257,14 @@ user_preload() {
 	on_n1 sh -c 'printf "all: ; @sh -c %s\n" "'"'env | grep ^LD_PRELOAD'"'" >pre.mk'
 	assert_eq "$(on_n1 env LD_PRELOAD=libm.so.6 mosix-make -f pre.mk)" LD_PRELOAD=libm.so.6
 	assert_eq "$(on_n1 env LD_PRELOAD=libm.so.6 mosix-make --local env -f pre.mk)" LD_PRELOAD=libm.so.6
+	lab push n1 - /home/alice/default.mk <<-'MK'
+		LD_PRELOAD ?= none
+		include remade.mk
+		all: line; @$(MAKE) -s -f default.mk line
+		line: ; @echo $(LD_PRELOAD); ls /run/mosix/guest.sock >/dev/null 2>&1 || echo job
+		remade.mk: ; @touch $@
+	MK
+	assert_eq "$(on_n1 sh -c 'rm -f remade.mk; mosix-make -f default.mk' | xargs)" "none job none job"
 }
-try "the user's LD_PRELOAD is preserved" user_preload
+try "the user's LD_PRELOAD is preserved, and so is a makefile's default for it" user_preload
 try "nothing is left" wait_for 10 no_leftovers
