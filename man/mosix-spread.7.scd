@@ -41,13 +41,13 @@ its submission, or its number of *--cpus* if you give one. *-v* prints the width
 [[ *Program*
 :[ *Pools that get the width*
 |  Python 3
-:  *Pool()*, *ProcessPoolExecutor()* and *multiprocessing.cpu_count()*
+:  *Pool()* and *ProcessPoolExecutor()*
 |  joblib
 :  *n_jobs=-1* with processes
 |  dask
 :  *LocalCluster()* and *Client()*, with one thread in each worker
 |  R
-:  *mclapply()*; up to 120, also *detectCores()*, *availableCores()* and the plans of future
+:  *mclapply()*; up to 120, also the plans of future
 |  Tests
 :  *pytest -n auto*, *ctest* and *meson test*
 |  Builds
@@ -59,17 +59,24 @@ Julia and Node.js still need a number.
 Your own choice wins: an argument, a variable such as PYTHON_CPU_COUNT, LOKY_MAX_CPU_COUNT or MC_CORES, or
 a file of settings of cargo, cmake or go. Such files must apply to the directory of *mosix-run*.
 
-Pools of threads keep the size of a node, because *os.cpu_count()*, *nproc*(1) and the set of CPUs do
-not change. A program that starts *multiprocessing.cpu_count()* or *detectCores()* threads gets too many,
-and *rustc* may use cargo's idle slots for threads.
+In every process of the job, on every node, Python and R give the width as their count of CPUs. That holds for
+*cpu_count()* of os, multiprocessing, joblib and psutil, and up to 120 for *detectCores()* and *availableCores()*.
+So a pool of that many threads is too large, and so is such a pool in each worker.
 
-Only the outermost pool is wide. Python and R choose as usual in a process that *multiprocessing* has
+*nproc*(1) and *sched_getaffinity*(2) still describe the node, so do not divide work by them. Pools of threads
+keep the size of a node by default, but *rustc* may use cargo's idle slots for threads.
+
+The job gets no variable of these programs, so a default such as *PYTHONPATH ?=* in a makefile holds. Only a
+build or test tool gets its own, such as GOFLAGS for *go*, and passes it on to the programs that it starts.
+
+Only the outermost pool is wide by default. Pools of Python and R get the size of a node in a process that *multiprocessing* has
 started, below an R that has loaded *parallel*, and in a task of pytest, ctest, meson, cargo, *make -j* or
 GNU *parallel*. Other nestings multiply, such as pools below *xargs -P* or *ninja*, or builds in the tests
 of *ctest*; use *--spread* with a number for those.
 
-Python ignores *--wide* with *-E*, *-I* or *-S*, or if a script in the job replaces PYTHONPATH. R does so
-if R_TESTS is set, or if another R has started it.
+Python ignores *--wide* with *-E*, *-I* or *-S*, and R if R_TESTS is set. Both do so in an environment without
+the variables MOSIX_WIDE\*, and if they do not use the system's C library. Before Linux 6.8 at home, only R
+obeys *--wide*, and the job has R_TESTS.
 
 # WHICH PROCESSES LEAVE
 

@@ -3,7 +3,7 @@
  * mosix-far.so; see ckpt/process/far_semaphore.h. Until its process has left, it calls the C
  * library's functions, and counts the threads inside. It also replaces poll(), because a pool asks
  * whether its shared pipe has input without wanting to take any, and write(), because a lock must
- * not be released before what its thread has written.
+ * not be released before what its thread has written. Its getenv() serves mosix-run --wide.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -13,6 +13,8 @@
 #include <semaphore.h>
 #include <stdarg.h>
 #include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -25,6 +27,7 @@
 #include "common/word_list.h"
 #include "job/split/own_semaphore.h"
 #include "job/watcher/deputy_call.h"
+#include "job/watcher/wide_variables.h"
 
 #define POLL_FDS_MAX 256
 #define SHARED_WAIT_MS 5 /* the deputy waits for one thread at a time */
@@ -102,6 +105,34 @@ __attribute__((constructor)) static void set_up(void)
 	if (access(SPLIT_SOCKET, F_OK) == 0)
 		origin = BEGUN_AT_HOME;
 	pthread_atfork(own_semaphore_publish, NULL, forget_other_threads);
+}
+
+/* ------------------------------------------------------------------------------- --wide */
+
+/*
+ * Makes Python and R load our files at their start. The environment stays as it is, so neither
+ * their scripts nor the programs that those start see these values. An answer is never freed.
+ */
+EXPORT char *getenv(const char *name)
+{
+	static bool has_told_r;
+	const bool is_path = strcmp(name, "PYTHONPATH") == 0;
+	const char *hooks =
+		is_path || strcmp(name, "R_TESTS") == 0 ? secure_getenv(WIDE_HOOKS) : NULL;
+	char *own = secure_getenv(name), *answer;
+	const bool has_own = own && *own;
+
+	if (!hooks || is_path == (dlsym(RTLD_DEFAULT, "R_NilValue") != NULL))
+		return own;
+	if (is_path)
+		return asprintf(&answer, "%s%s%s", hooks, has_own ? ":" : "", has_own ? own : "") <
+				       0
+			       ? own
+			       : answer;
+	if (has_own || has_told_r)
+		return own;
+	has_told_r = true;
+	return asprintf(&answer, "%s" WIDE_R_FILE, hooks) < 0 ? own : answer;
 }
 
 /* --------------------------------------------------------------------------- semaphores */

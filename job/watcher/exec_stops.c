@@ -72,7 +72,7 @@ static uint64_t status_number(pid_t pid, const char *label)
  * At the open of an interpreter, the process holds a lock for which PTRACE_SEIZE would wait for
  * ever. That open comes first if the script lies on a mount that we do not watch.
  */
-static bool seize(pid_t pid)
+static bool try_seize(pid_t pid)
 {
 	long r;
 
@@ -84,6 +84,12 @@ static bool seize(pid_t pid)
 	is_seizing = false;
 	ualarm(0, 0);
 	return r == 0;
+}
+
+/* A try also times out if we lose the CPU just before it. */
+static bool seize(pid_t pid)
+{
+	return try_seize(pid) ? true : try_seize(pid);
 }
 
 static void ignore(struct exec_stops *s, int fd, const char *path)

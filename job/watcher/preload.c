@@ -17,11 +17,13 @@
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 #include "common/word_list.h"
+#include "job/watcher/wide_variables.h"
 
 #define VARIABLE "LD_PRELOAD="
 #define WORDS_MAX 8192 /* the kernel has left twice as many below the stack pointer */
@@ -36,18 +38,49 @@ static int is_system_loader(void *arg, const struct proc_mapping *m)
 	return word_list_has_prefix_of(places, m->name) && strstr(m->name, "/ld-linux-x86-64.");
 }
 
-static bool has_name_of_python(pid_t pid)
-{
-	static const char *const names[] = {"python", "pypy", NULL};
-	char exe[PATH_MAX] = "";
+struct environment {
+	char *text;
+	size_t len;
+};
 
-	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
-	       word_list_has_prefix_of(names, basename(exe));
+static void environment_done(struct environment *e)
+{
+	free(e->text);
 }
 
-static bool is_system_python(pid_t pid)
+static bool environment_read(struct environment *e, pid_t pid)
 {
-	return has_name_of_python(pid) && proc_maps_each(pid, is_system_loader, NULL) > 0;
+	return file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &e->text,
+			    &e->len) >= 0;
+}
+
+/* Returns the value of the last variable that begins with @prefix, or NULL. */
+static char *environment_find(const struct environment *e, const char *prefix)
+{
+	char *value = NULL;
+
+	for (size_t at = 0; at < e->len; at += strlen(e->text + at) + 1)
+		if (strncmp(e->text + at, prefix, strlen(prefix)) == 0)
+			value = e->text + at + strlen(prefix);
+	return value;
+}
+
+static bool wants_library(pid_t pid)
+{
+	static const char *const pythons[] = {"python", "pypy", NULL};
+	_cleanup_(environment_done) struct environment e = {0};
+	char exe[PATH_MAX] = "";
+
+	if (readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) <= 0)
+		return false;
+	if (strcmp(basename(exe), "R") == 0)
+		return environment_read(&e, pid) && environment_find(&e, WIDE_HOOKS "=");
+	return word_list_has_prefix_of(pythons, basename(exe));
+}
+
+static bool suits_library(pid_t pid)
+{
+	return wants_library(pid) && proc_maps_each(pid, is_system_loader, NULL) > 0;
 }
 
 /* Finds the library as the loader will. access() would use our real user, and our own root. */
@@ -66,9 +99,9 @@ static int open_root(pid_t pid)
 	return open(proc_path(pid, "root").s, O_PATH | O_CLOEXEC);
 }
 
-bool preload_is_python(pid_t pid)
+bool preload_applies(pid_t pid)
 {
-	_cleanup_fd_ int root = is_system_python(pid) ? open_root(pid) : -1;
+	_cleanup_fd_ int root = suits_library(pid) ? open_root(pid) : -1;
 
 	return root >= 0 && check_library(&root) == 0;
 }
@@ -76,31 +109,29 @@ bool preload_is_python(pid_t pid)
 /* The loader obeys only the last such variable, so ours repeats the user's. */
 static bool make_variable(pid_t pid, char ret[PATH_MAX])
 {
-	_cleanup_free_ char *text = NULL;
-	const char *own = VARIABLE;
-	size_t len;
+	_cleanup_(environment_done) struct environment e = {0};
+	const char *own;
 
-	if (file_read_at(AT_FDCWD, proc_path(pid, "environ").s, ENVIRONMENT_MAX, &text, &len) < 0)
+	if (!environment_read(&e, pid))
 		return false;
-	for (size_t at = 0; at < len; at += strlen(text + at) + 1)
-		if (strncmp(text + at, VARIABLE, strlen(VARIABLE)) == 0)
-			own = text + at;
-	return snprintf(ret, PATH_MAX, "%s " FAR_LIBRARY, own) < PATH_MAX;
+	own = environment_find(&e, VARIABLE);
+	return snprintf(ret, PATH_MAX, VARIABLE "%s " FAR_LIBRARY, own ? own : "") < PATH_MAX;
 }
 
 bool preload_make_variable(pid_t pid, char ret[PATH_MAX])
 {
-	return preload_is_python(pid) && make_variable(pid, ret);
+	return preload_applies(pid) && make_variable(pid, ret);
 }
 
 /* The stack holds argc, argv and envp, each ended by 0, and then pairs up to one with AT_NULL. */
-static void add_variable(pid_t pid, int memory, const char *variable)
+static void add_variable(pid_t pid, const char *variable)
 {
+	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	uint64_t words[WORDS_MAX] = {0}, text;
 	struct user_regs_struct regs;
 	size_t last, end;
 
-	if (thread_get_regs(pid, &regs) < 0 ||
+	if (memory < 0 || thread_get_regs(pid, &regs) < 0 ||
 	    pread(memory, words, sizeof(words), (off_t)regs.rsp) <= 0 || words[0] >= WORDS_MAX)
 		return;
 	for (last = words[0] + 2; last < WORDS_MAX - 3 && words[last]; last++)
@@ -118,15 +149,40 @@ static void add_variable(pid_t pid, int memory, const char *variable)
 		(void)thread_set_regs(pid, &regs);
 }
 
-void preload_if_python(pid_t pid)
+/* Adds the entry of WIDE_ADDED that begins with @prefix, unless the process has that variable. */
+static void add_pool_size(pid_t pid, const char *prefix)
 {
-	_cleanup_fd_ int memory = -1;
+	_cleanup_(environment_done) struct environment e = {0};
+	char *rest;
+
+	if (!environment_read(&e, pid) || environment_find(&e, prefix))
+		return;
+	rest = environment_find(&e, WIDE_ADDED "=");
+	for (const char *entry; (entry = strsep(&rest, ":"));)
+		if (strncmp(entry, prefix, strlen(prefix)) == 0 && strlen(entry) < NAME_MAX) {
+			add_variable(pid, entry);
+			return;
+		}
+}
+
+void preload_add_variables(pid_t pid)
+{
+	static const struct {
+		const char *name, *prefix;
+	} tools[] = {
+		{"cargo\n", "CARGO_BUILD_JOBS="},     {"cmake\n", "CMAKE_BUILD_PARALLEL_LEVEL="},
+		{"ctest\n", "CTEST_PARALLEL_LEVEL="}, {"go\n", "GOFLAGS="},
+		{"meson\n", "MESON_NUM_PROCESSES="},
+	};
+	_cleanup_free_ char *name = NULL;
 	char variable[PATH_MAX];
 
+	(void)proc_read(pid, "comm", &name);
+	for (size_t i = 0; name && i < ARRAY_SIZE(tools); i++)
+		if (strcmp(name, tools[i].name) == 0)
+			add_pool_size(pid, tools[i].prefix);
 	if (preload_make_variable(pid, variable))
-		memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
-	if (memory >= 0)
-		add_variable(pid, memory, variable);
+		add_variable(pid, variable);
 }
 
 /* ------------------------------------------------------------------ a second execve() */
@@ -138,13 +194,13 @@ static int is_library(void *unused, const struct proc_mapping *m)
 
 bool preload_is_missing(pid_t pid)
 {
-	return has_name_of_python(pid) && proc_maps_each(pid, is_library, NULL) == 0;
+	return wants_library(pid) && proc_maps_each(pid, is_library, NULL) == 0;
 }
 
-/* As preload_is_python(), for a caller that is root. */
-static bool is_python_for_its_user(pid_t pid)
+/* As preload_applies(), for a caller that is root. */
+static bool applies_for_its_user(pid_t pid)
 {
-	_cleanup_fd_ int root = is_system_python(pid) ? open_root(pid) : -1;
+	_cleanup_fd_ int root = suits_library(pid) ? open_root(pid) : -1;
 	int r;
 
 	if (root < 0)
@@ -171,7 +227,7 @@ bool preload_write_call(pid_t pid, int memory, uint64_t stack, struct preload_ca
 	size_t count = 0;
 	uint64_t argc;
 
-	if (!is_python_for_its_user(pid) || !make_variable(pid, f.preload) ||
+	if (!applies_for_its_user(pid) || !make_variable(pid, f.preload) ||
 	    proc_read(pid, "comm", &name) < 0 || proc_stat(pid, &st) < 0 ||
 	    pread(memory, &argc, sizeof(argc), (off_t)st.stack) != sizeof(argc) ||
 	    pread(memory, f.envp, sizeof(f.envp), (off_t)(st.stack + 8 * (argc + 2))) <= 0)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Makes Python load mosix-far.so (ckpt/process/far_semaphore.h), because the workers of its pools
- * share semaphores. The process gets a further LD_PRELOAD at the end of its environment, which the
- * library removes again: no program sees it, and no other one loads the library.
+ * share semaphores. Under --wide, R loads it too. The process gets a further LD_PRELOAD at the end
+ * of its environment, which the library removes again: no program sees it, and no other one loads
+ * the library.
  */
 #ifndef MOSIX_JOB_WATCHER_PRELOAD_H
 #define MOSIX_JOB_WATCHER_PRELOAD_H
@@ -14,14 +15,17 @@
 
 /* The next three look into the job's files, so the caller must be the job's user. */
 
-/* True if the process is a Python that can load the library. */
-bool preload_is_python(pid_t pid);
-/* Writes that variable. Returns false if the process is no such Python. */
+/* True if the process is such a Python or R, and can load the library. */
+bool preload_applies(pid_t pid);
+/* Writes that variable. Returns false if the library does not apply. */
 bool preload_make_variable(pid_t pid, char ret[PATH_MAX]);
-/* The process must be stopped as for divert.h. The caller may die at any moment. */
-void preload_if_python(pid_t pid);
+/*
+ * Adds that variable, and gives a build tool its size under --wide (wide_variables.h). The process
+ * must be stopped as for divert.h. The caller may die at any moment.
+ */
+void preload_add_variables(pid_t pid);
 
-/* True if the process is named like a Python, and its loader has not mapped the library. */
+/* True if the process is named like such a program, and its loader has not mapped the library. */
 bool preload_is_missing(pid_t pid);
 
 /* The addresses of the arguments of execve(). */

@@ -173,7 +173,7 @@ static void count_run(struct watcher *w, pid_t pid, const struct diversion *d, b
 	if (*count < VAIN_RUNS)
 		return;
 	*count = 0;
-	if (!preload_is_python(pid))
+	if (!preload_applies(pid))
 		exec_stops_ignore(w->stops, pid);
 }
 
@@ -220,7 +220,7 @@ static void on_exec(void *arg, pid_t pid, bool is_script, bool was_deputy)
 	if (!was_deputy && send_if_worth_it(arg, pid, is_script))
 		FAIL_POINT("watcher/diverted");
 	else
-		preload_if_python(pid);
+		preload_add_variables(pid);
 }
 
 /* The room for control messages holds only the credentials, so no descriptor can arrive. */

@@ -38,12 +38,13 @@ try "wrong uses are refused" refusals
 python_pools() {
 	local n=$((cpus + 1))
 	assert_eq "$(family <<-SH
+		program cargo <<<'echo \${CARGO_BUILD_JOBS-None}'
 		cat >sizes.py <<'PY'
 		import concurrent.futures as f, multiprocessing as m, multiprocessing.pool, os
 		def size(pool):
 		    with pool: return len(pool._pool)
 		def sizes():
-		    return size(m.Pool()), f.ProcessPoolExecutor()._max_workers, os.getenv("CARGO_BUILD_JOBS")
+		    return size(m.Pool()), f.ProcessPoolExecutor()._max_workers, os.popen("cargo").read().strip()
 		if __name__ == "__main__":
 		    print(*sizes(), m.cpu_count(), size(m.Pool(processes=1)), size(m.pool.ThreadPool()))
 		    assert f.ThreadPoolExecutor()._max_workers == min($cpus + 4, 32)
@@ -55,6 +56,40 @@ python_pools() {
 	)" "$n $n $n $n 1 $cpus"$'\n'"$cpus $cpus None"
 }
 try "Python's pools of processes grow; threads and the pools of workers do not" python_pools
+
+one_count() {
+	local n=$((cpus + 1))
+	assert_eq "$(family <<-SH | sort | uniq -c | xargs
+		cat >count.py <<'PY'
+		import multiprocessing as m, os, sys
+		def counts():
+		    return {m.cpu_count(), os.cpu_count(), os.process_cpu_count(), os.sysconf("SC_NPROCESSORS_ONLN")}
+		if __name__ == "__main__":
+		    print(*counts(), flush=True)
+		    for method in sys.argv[1:]:
+		        with m.get_context(method).Pool(1) as pool:
+		            print(*pool.apply(counts) | {pool.apply(os.cpu_count)}, flush=True)
+		            pool.apply(os.system, ["python3 count.py"])
+		PY
+		program far <<<'where; PYTHONPATH=/nowhere python3 count.py'
+		MOSIX_WIDE=$n mosix-run --wide --on n2 --send far bash -c '
+			python3 count.py fork forkserver spawn; PARALLEL_SEQ=1 python3 count.py; far; exit'
+	SH
+	)" "9 $n 1 away"
+}
+try "each Python of the job counts the same CPUs, however it asks and whoever has started it" one_count
+
+defaults() {
+	assert_eq "$(family <<-'SH'
+		program go <<<'echo "go has $GOFLAGS"'
+		printf '%s\n' 'export PYTHONPATH ?= src' 'GOFLAGS ?= -tags=mine' 'all: ; @echo $(GOFLAGS); go; python3 -m mine' >Makefile
+		mkdir src; echo 'import os; print(os.environ["PYTHONPATH"], os.cpu_count())' >src/mine.py
+		MOSIX_WIDE=7 mosix-run --wide python3 -c 'import os; os.system("make")'
+		diff <(mosix-run --spread env) <(mosix-run --wide env) | grep '^[<>]' | grep -v '^> MOSIX_WIDE' || true
+	SH
+	)" $'-tags=mine\ngo has -p=7\nsrc 7'
+}
+try "the job has no variables of other programs, so the defaults of a makefile hold" defaults
 
 own_python() {
 	assert_eq "$(family <<-'SH' | xargs
@@ -74,7 +109,10 @@ try "the user's count of CPUs wins, and the user's sitecustomize runs" own_pytho
 own_settings() {
 	assert_eq "$(family <<-'SH'
 		export MOSIX_WIDE=7 HOME=$PWD/home
-		show() { mosix-run --wide sh -c 'echo "$CARGO_BUILD_JOBS,$CMAKE_BUILD_PARALLEL_LEVEL,$GOFLAGS"'; }
+		program cargo <<<'printf %s, "$CARGO_BUILD_JOBS"'
+		program cmake <<<'printf %s, "$CMAKE_BUILD_PARALLEL_LEVEL"'
+		program go <<<'echo "$GOFLAGS"'
+		show() { mosix-run --wide sh -c 'cargo; cmake; go'; }
 		mkdir -p .cargo home/.config/go project && cd project
 		printf '[build]\n# jobs = 2\n' >../.cargo/config.toml
 		mkfifo ../.cargo/config

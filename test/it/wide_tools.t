@@ -32,11 +32,12 @@ gives() {
 }
 
 with_joblib() {
-	gives "{'1'} $((n - 1)) True 2 $cpus" <<-'SH'
-		wide python3 -c 'import os; from joblib import Parallel, cpu_count, delayed
+	gives "{'1'} $((n - 1)) True {$n} 2 $cpus" <<-'SH'
+		wide python3 -c 'import os, psutil; from joblib import Parallel, cpu_count, delayed
 		task = delayed(lambda: os.system("meet") or os.environ["OMP_NUM_THREADS"])
 		print(set(Parallel(n_jobs=-1)([task()] * int(os.environ["n"]))), Parallel(-2)._effective_n_jobs())
-		print(Parallel(-1, prefer="threads")._effective_n_jobs() == cpu_count() <= len(os.sched_getaffinity(0)))
+		print(Parallel(-1, prefer="threads")._effective_n_jobs() <= len(os.sched_getaffinity(0)))
+		print({cpu_count(), psutil.cpu_count(), *Parallel(2)([delayed(cpu_count)(), delayed(psutil.cpu_count)()])})
 		os.environ["LOKY_MAX_CPU_COUNT"] = "2"
 		print(Parallel(-1)._effective_n_jobs())'
 		uniq sizes
@@ -70,11 +71,15 @@ with_pytest() {
 try "pytest -n auto" with_pytest
 
 with_r() {
-	gives "$n $n $n 2 TRUE 2 TRUE $n 1 2 $cpus" <<-'SH'
+	gives "$n $n $n 2 $n $n TRUE 2 $n $n TRUE $n 1 2 $n away $n TRUE $cpus" <<-'SH'
 		cat >sizes.R <<'R'
 		library(parallel)
 		say <- function(...) writeLines(paste(...))
-		inner <- function(...) paste(getOption("mc.cores", 2), parallelly::availableCores() < as.integer(Sys.getenv("n")))
+		inner <- function(...) {
+		    future::plan(future::multicore)
+		    paste(getOption("mc.cores", 2), parallel::detectCores(), parallelly::availableCores(),
+		        future::nbrOfWorkers() < as.integer(Sys.getenv("n")))
+		}
 		say(length(unique(mclapply(1:1000, function(i) Sys.getpid()))), detectCores(), parallelly::availableCores())
 		say(unique(mclapply(1:2, inner)))
 		invisible(mclapply(seq_len(detectCores()), function(i) system("meet")))
@@ -85,7 +90,10 @@ with_r() {
 		wide Rscript --vanilla sizes.R
 		wide Rscript -e 'library(future); plan(multisession); writeLines(paste(nbrOfWorkers()))'
 		MC_CORES=1 wide Rscript -e 'writeLines(paste(parallelly::availableCores()))'
-		wide parallel -q Rscript -e ::: 'library(parallel); writeLines(paste(getOption("mc.cores", 2)))'
+		wide parallel -q Rscript -e ::: 'library(parallel); writeLines(paste(getOption("mc.cores", 2), detectCores()))'
+		echo 'writeLines(paste(parallel::detectCores(), Sys.getenv("R_TESTS") == ""))' >count.R
+		program far <<<'where; Rscript count.R'
+		MOSIX_WIDE=$n mosix-run --wide --on n2 --send far bash -c 'far; exit'
 		uniq sizes
 	SH
 }

@@ -1,21 +1,36 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Gives pools of processes the default size $MOSIX_WIDE, under mosix-run --wide.
 
+Programs divide their work by the count of CPUs, so that is $MOSIX_WIDE_COUNT in every process, on every node. Pools of
+threads and nested pools get the node's own count as their default instead.
+
 Every Python of the job loads this file, whatever its version. It changes a module only when the program imports it.
 """
 import os
 import sys
 
 
+def number(name):
+    text = os.environ.get(name, "")
+    return int(text) if text.isdigit() else None
+
+
+def has_own_count():
+    return "PYTHON_CPU_COUNT" in os.environ or "cpu_count" in sys._xoptions
+
+
+def has_own_cpus():
+    return hasattr(os, "sched_getaffinity") and os.sched_getaffinity(0) != os.sched_getaffinity(1)
+
+
 def width():
     """Returns the size for a pool, or None if the pool is to choose as usual."""
-    text = os.environ.get("MOSIX_WIDE", "")
-    if not text.isdigit() or "PYTHON_CPU_COUNT" in os.environ or "cpu_count" in sys._xoptions:
-        return None
     # A process with its own set of CPUs cannot leave.
-    if hasattr(os, "sched_getaffinity") and os.sched_getaffinity(0) != os.sched_getaffinity(1):
-        return None
-    return int(text) or None
+    return None if has_own_count() or has_own_cpus() else number("MOSIX_WIDE") or None
+
+
+def node_cpus():
+    return node_count() or 1
 
 
 def entries(name):
@@ -23,7 +38,7 @@ def entries(name):
 
 
 def narrow():
-    """Ends --wide for this worker and for the programs that it starts."""
+    """Ends the wide defaults for this worker and for the programs that it starts."""
     os.environ.pop("MOSIX_WIDE", None)
     for name, value in entries("MOSIX_WIDE_ADDED"):
         if os.environ.get(name) == value:
@@ -38,13 +53,34 @@ def is_wide():
 
 
 def around(owner, name):
-    """Replaces a method by the decorated function, which gets the original as its first argument."""
-    import functools
+    """Replaces a function by the decorated one, which gets the original as its first argument."""
     original = getattr(owner, name)
 
     def replace(function):
-        setattr(owner, name, functools.wraps(original)(lambda *args, **named: function(original, *args, **named)))
+        def wrapper(*args, **named):
+            return function(original, *args, **named)
+        # functools.wraps would cost each start of Python an import.
+        for attribute in "__module__", "__name__", "__qualname__", "__doc__":
+            setattr(wrapper, attribute, getattr(original, attribute))
+        wrapper.__wrapped__ = original
+        setattr(owner, name, wrapper)
     return replace
+
+
+def adapt_os(module):
+    """multiprocessing and psutil take their counts from here."""
+    @around(module, "cpu_count")
+    def cpu_count(original):
+        return COUNT
+    sys.modules["posix"].cpu_count = module.cpu_count  # where pickle looks for it
+
+    @around(module, "sysconf")
+    def sysconf(original, name):
+        return COUNT if name in ("SC_NPROCESSORS_ONLN", module.sysconf_names["SC_NPROCESSORS_ONLN"]) else original(name)
+
+    @around(module, "process_cpu_count")
+    def process_cpu_count(original):
+        return original() if has_own_cpus() else COUNT
 
 
 def adapt_process(module):
@@ -54,29 +90,35 @@ def adapt_process(module):
         return original(*args, **named)
 
 
-def adapt_context(module):
-    @around(module.BaseContext, "cpu_count")
-    def cpu_count(original, self):
-        return width() if is_wide() else original(self)
-
-
 def adapt_pool(module):
     @around(module.Pool, "__init__")
     def init(original, self, processes=None, *args, **named):
-        if processes is None and is_wide() and not isinstance(self, module.ThreadPool):
-            processes = width()
+        if processes is None:
+            processes = width() if is_wide() and not isinstance(self, module.ThreadPool) else node_cpus()
         original(self, processes, *args, **named)
 
 
 def adapt_executor(module):
     @around(module.ProcessPoolExecutor, "__init__")
     def init(original, self, max_workers=None, *args, **named):
-        original(self, width() if max_workers is None and is_wide() else max_workers, *args, **named)
+        if max_workers is None:
+            max_workers = width() if is_wide() else node_cpus()
+        original(self, max_workers, *args, **named)
+
+
+def adapt_threads(module):
+    @around(module.ThreadPoolExecutor, "__init__")
+    def init(original, self, max_workers=None, *args, **named):
+        original(self, min(32, node_cpus() + 4) if max_workers is None else max_workers, *args, **named)
 
 
 def adapt_joblib(module):
-    """Leaves joblib's count of CPUs alone, from which it and scikit-learn derive numbers of threads."""
+    """Leaves the count of loky alone, from which joblib derives numbers of threads."""
     with_processes = module.LokyBackend, module.MultiprocessingBackend
+
+    @around(module, "cpu_count")
+    def cpu_count(original, *args, **named):
+        return original(*args, **named) if has_own_cpus() else min(COUNT, number("LOKY_MAX_CPU_COUNT") or COUNT)
 
     @around(module.Parallel, "__init__")
     def init(original, self, *args, **named):
@@ -86,9 +128,11 @@ def adapt_joblib(module):
             self.n_jobs = max(cpus + 1 + self.n_jobs, 1)
 
 
-def adapt_dask(module):
-    node_cpus = module.CPU_COUNT
+def adapt_dask_threads(module):
+    module.CPU_COUNT = min(module.CPU_COUNT, node_cpus())
 
+
+def adapt_dask(module):
     @around(module.LocalCluster, "__init__")
     def init(original, self, *args, **named):
         has_processes = named.get("processes") in (None, True) and not named.get("worker_class")
@@ -96,17 +140,26 @@ def adapt_dask(module):
             threads = named.get("threads_per_worker") or 1
             named.update(n_workers=max(width() // threads, 1), threads_per_worker=threads)
             # dask would divide the memory of one node among all workers.
-            named.setdefault("memory_limit", min(threads / node_cpus, 1.0))
+            named.setdefault("memory_limit", min(threads / module.CPU_COUNT, 1.0))
         original(self, *args, **named)
 
 
+def adapt_pytest(module):
+    for name, value in entries("MOSIX_WIDE_ADDED") if is_wide() else ():
+        if name.startswith("PYTEST_"):
+            os.environ.setdefault(name, value)
+
+
 ADAPTERS = {
+    "os": adapt_os,
     "multiprocessing.process": adapt_process,
-    "multiprocessing.context": adapt_context,
     "multiprocessing.pool": adapt_pool,
     "concurrent.futures.process": adapt_executor,
+    "concurrent.futures.thread": adapt_threads,
     "joblib.parallel": adapt_joblib,
+    "dask.system": adapt_dask_threads,
     "distributed.deploy.local": adapt_dask,
+    "_pytest.config": adapt_pytest,
 }
 
 
@@ -156,7 +209,10 @@ def load_hidden_namesake():
         sys.modules[__name__] = ours
 
 
-if sys.version_info >= (3, 4) and is_wide():
+COUNT = number("MOSIX_WIDE_COUNT")
+if sys.version_info >= (3, 4) and COUNT and not has_own_count():
+    node_count = getattr(os, "process_cpu_count", os.cpu_count)
+    is_wide()  # a task of a parallel tool narrows the programs that it starts
     for loaded in ADAPTERS.keys() & sys.modules.keys():
         adapt(sys.modules[loaded])
     sys.meta_path.insert(0, Finder())

@@ -17,11 +17,14 @@
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/number.h"
+#include "common/system/kernel_version.h"
+#include "job/watcher/deputy_call.h"
+#include "job/watcher/wide_variables.h"
 
 #define HOOKS MOSIX_LIBEXECDIR "/wide"
 #define WIDTH "MOSIX_WIDE"
-#define ADDED "MOSIX_WIDE_ADDED"   /* our NAME=VALUE, separated by colons */
-#define UNLESS "MOSIX_WIDE_UNLESS" /* task_marks, likewise */
+#define COUNT "MOSIX_WIDE_COUNT"   /* the width too, but nested pools keep it */
+#define UNLESS "MOSIX_WIDE_UNLESS" /* task_marks, as in WIDE_ADDED */
 
 /* A process is a task of a parallel tool if it has one of these variables, with @part in it. */
 static const struct task_mark {
@@ -32,19 +35,18 @@ static const struct task_mark {
 	{"PARALLEL_SEQ", ""},         {"MAKEFLAGS", "--jobserver"},
 };
 
+/* mosix-watcher gives each of these to its tool, and sitecustomize.py gives one to pytest. */
 static const struct variable {
 	const char *name, *text;
-	enum { NO_NUMBER, WORKERS, SHORT_TASKS } number; /* follows @text */
+	enum { WORKERS, SHORT_TASKS } number; /* follows @text */
 	bool (*has_own_choice)(void);
 } variables[] = {
-	{WIDTH, "", WORKERS, NULL},
 	{"PYTEST_XDIST_AUTO_NUM_WORKERS", "", WORKERS, own_choice_python},
 	{"CTEST_PARALLEL_LEVEL", "", WORKERS, NULL},
 	{"MESON_NUM_PROCESSES", "", WORKERS, own_choice_meson},
 	{"CMAKE_BUILD_PARALLEL_LEVEL", "", SHORT_TASKS, own_choice_cmake},
 	{"CARGO_BUILD_JOBS", "", SHORT_TASKS, own_choice_cargo},
 	{"GOFLAGS", "-p=", SHORT_TASKS, own_choice_go},
-	{"R_TESTS", HOOKS "/wide.R", NO_NUMBER, NULL},
 };
 
 struct width {
@@ -112,7 +114,7 @@ static int choose_width(const struct run_opts *o, struct width *ret, struct err 
 /* A variable from an outer --wide is not the user's choice. */
 static void forget_outer_width(void)
 {
-	const char *added = getenv(ADDED);
+	const char *added = getenv(WIDE_ADDED);
 	_cleanup_free_ char *copy = added ? strdup(added) : NULL;
 
 	for (char *rest = copy, *value; (value = strsep(&rest, ":"));) {
@@ -134,20 +136,12 @@ static int prepend(const char *name, const char *entry)
 	return setenv(name, list ? list : entry, true) < 0 ? -ENOMEM : 0;
 }
 
-static int offer(const struct variable *v, struct width w)
+static int offer(const char *name, const char *text, unsigned int number)
 {
-	char entry[PATH_MAX];
+	char entry[NAME_MAX];
 
-	if (getenv(v->name) || (v->has_own_choice && v->has_own_choice()))
-		return 0;
-	if (v->number == NO_NUMBER)
-		snprintf(entry, sizeof(entry), "%s=%s", v->name, v->text);
-	else
-		snprintf(entry, sizeof(entry), "%s=%s%u", v->name, v->text,
-			 v->number == WORKERS ? w.workers : w.short_tasks);
-	if (setenv(v->name, entry + strlen(v->name) + 1, true) < 0)
-		return -ENOMEM;
-	return prepend(ADDED, entry);
+	snprintf(entry, sizeof(entry), "%s=%s%u", name, text, number);
+	return getenv(name) ? 0 : prepend(WIDE_ADDED, entry);
 }
 
 /* Skips a mark that we have too, so that a task gets --wide if it asks for that itself. */
@@ -162,15 +156,25 @@ static int list_mark(const struct task_mark *m)
 
 static int set_variables(struct width w)
 {
-	unsetenv(ADDED);
+	char count[16];
+
+	unsetenv(WIDE_ADDED);
 	unsetenv(UNLESS);
 	for (size_t i = 0; i < ARRAY_SIZE(task_marks); i++)
 		if (list_mark(&task_marks[i]) < 0)
 			return -ENOMEM;
-	for (size_t i = 0; i < ARRAY_SIZE(variables); i++)
-		if (offer(&variables[i], w) < 0)
+	for (const struct variable *v = variables; v < variables + ARRAY_SIZE(variables); v++)
+		if ((!v->has_own_choice || !v->has_own_choice()) &&
+		    offer(v->name, v->text, v->number == WORKERS ? w.workers : w.short_tasks) < 0)
 			return -ENOMEM;
-	return prepend("PYTHONPATH", HOOKS);
+	snprintf(count, sizeof(count), "%u", w.workers);
+	if (offer(WIDTH, "", w.workers) < 0 || setenv(WIDTH, count, false) < 0 ||
+	    setenv(COUNT, count, true) < 0)
+		return -ENOMEM;
+	if (kernel_is_at_least(WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR, 0))
+		return setenv(WIDE_HOOKS, HOOKS, true) < 0 ? -ENOMEM : 0;
+	/* Without a watcher, builds and the pools of Python cannot leave. The forks of R can. */
+	return setenv("R_TESTS", HOOKS WIDE_R_FILE, false) < 0 ? -ENOMEM : 0;
 }
 
 int wide_prepare(const struct run_opts *o, struct err *e)
