@@ -193,8 +193,8 @@ returns. That takes a round trip, so a program that writes a lot is faster with 
 
 On such a descriptor, locks, *pwrite*(2) and *mmap*(2) fail. So does *lseek*(2) once the program has
 given it another number. *fstat*(2) does not show which file it is, so a program cannot find its own
-output among its inputs. *cat*, *grep*, *rg*, *ag* and *tar* therefore stay at home if they write a
-file, unless a child on another node starts them.
+output among its inputs. A program therefore starts at home if one of its arguments names that file, and so do
+*cat*, *grep*, *rg*, *ag* and *tar* if they write any file. That does not hold if a child on another node starts them.
 
 While a child has opened that file again, as _/dev/stdout_ or the like, it is not saved, and moves only
 if it needs its home. It then writes at the end of the file, and can no longer seek. That does not

@@ -188,15 +188,23 @@ static int find_named_kept(char *const *words)
 	return -1;
 }
 
-/* These skip an input that is their output file, and would not know it in a relayed one. */
-static bool may_read_own_output(const char *path)
+/*
+ * A program may skip an input that is its output file, and would not know it in a relayed one.
+ * The named ones are known to do so also for inputs that are no arguments.
+ */
+static bool may_read_own_output(const char *path, char *const *argv)
 {
 	static const char *const names[] = {"cat", "grep", "egrep", "fgrep",
 					    "rg",  "ag",   "tar",   NULL};
-	struct stat st;
+	struct stat output, st;
 
-	return word_list_has(names, basename(path)) && fstat(STDOUT_FILENO, &st) == 0 &&
-	       S_ISREG(st.st_mode);
+	if (fstat(STDOUT_FILENO, &output) < 0 || !S_ISREG(output.st_mode))
+		return false;
+	for (argv++; *argv; argv++)
+		if (!path_is_of_node(*argv) && stat(*argv, &st) == 0 &&
+		    st.st_dev == output.st_dev && st.st_ino == output.st_ino)
+			return true;
+	return word_list_has(names, basename(path));
 }
 
 bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle)
@@ -212,7 +220,7 @@ bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle)
 			       path_is_of_node(path) ? path : cwd);
 	if (names_processes(argv))
 		return err_set(obstacle, true, "has an argument in /proc; pass an ordinary file");
-	if (may_read_own_output(path))
+	if (may_read_own_output(path, argv))
 		return err_set(obstacle, true,
 			       "might read its own output, %s; let it write to a pipe",
 			       descriptor_title(getpid(), STDOUT_FILENO).s);

@@ -136,6 +136,14 @@ tied() {
 }
 try "a process with ties stays" tied
 
+own_output() {
+	gives $'one\nhome' <<-'SH'
+		program far <<<'for file; do [ $file -ef /dev/stdout ] || echo $(<$file); done; where'
+		echo one >part; spread '{ echo two; far part all; } >all'; sed 1d all
+	SH
+}
+try "a program of any name knows its output among its arguments" own_output
+
 closed_input() {
 	gives $'away closed\nhome closed\nhome' <<-'SH'
 		program far <<<'echo $(where) $([ /proc/$$/fd/0 -ef /dev/null ] || echo closed) >>said'
