@@ -207,6 +207,17 @@ overwritten_output() {
 }
 try "the user is told if a signal handler of the caller writes to the job's file" overwritten_output
 
+named_timeout() {
+	assert_eq "$(script <<-'SH' | xargs
+		printf '%s\n' '#!/bin/bash' '"$@" & until [ -e ready ]; do :; done; echo caller; : >go; wait' >timeout
+		chmod +x timeout
+		./timeout mosix-run -n n2 sh -c "$waits; echo job" >log; cat log
+		timeout 100 mosix-run -n n2 stat -Lc %F /dev/stdout >log; cat log
+	SH
+	)" "caller job regular empty file"
+}
+try "a caller that is only named timeout may write to that file too" named_timeout
+
 killed_with_output() { # SIGN: "-" kills the whole process group, as timeout does
 	assert_match "$(script <<-SH
 		echo 'echo \$\$ >pid; : >ready; while echo job; do sleep 0.02; done' >job

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -45,14 +46,23 @@ static bool may_run_traps(pid_t pid, pid_t child)
 	       status_number(pid, "\nSigCgt:", 16) & ~(SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGINT));
 }
 
+/* timeout(1) waits for signals, and writes no output. A script may have its name. */
+static bool is_timeout(pid_t pid)
+{
+	struct stat its, real;
+
+	return reads(pid, "comm", "timeout\n") && stat(proc_path(pid, "exe").s, &its) == 0 &&
+	       stat("/usr/bin/timeout", &real) == 0 && its.st_dev == real.st_dev &&
+	       its.st_ino == real.st_ino;
+}
+
 bool caller_is_waiting(pid_t pid, pid_t child)
 {
 	struct proc_stat st;
 
 	if (access(proc_path(pid, "fd").s, R_OK) < 0)
 		return false;
-	/* timeout(1) waits for signals instead, and writes no output. */
-	if (reads(pid, "comm", "timeout\n"))
+	if (is_timeout(pid))
 		return true;
 	for (int i = 0; i < LOOKS && has_only(pid, child); i++) {
 		_cleanup_free_ char *place = NULL;
