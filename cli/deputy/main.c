@@ -145,12 +145,10 @@ static struct run_automatic describe(const struct program *p)
 {
 	struct run_automatic a = {
 		.rivals = p->rivals, .closed_input = p->closed_input, .is_worker = p->is_worker};
-	struct stat st;
 
 	(void)syscall(SYS_rt_sigprocmask, SIG_BLOCK, NULL, &a.blocked_signals,
 		      sizeof(a.blocked_signals));
-	/* Other nodes may have their own copies of the system's programs. */
-	if (!p->is_script && fstat(p->exe, &st) == 0 && st.st_uid)
+	if (!p->is_script)
 		a.program_inode = open_file_number(p->exe);
 	return a;
 }

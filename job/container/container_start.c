@@ -323,7 +323,14 @@ void container_explain(const struct container *c, const struct init_spec *spec,
 		err_sys(e, -error, "cannot set resource limit %u", ie->detail);
 		break;
 	case INIT_STAGE_CWD:
-		err_sys(e, -error, "cannot enter the working directory %s", spec->cwd);
+		if (error == ESTALE)
+			err_set(e, -error,
+				"cannot enter the working directory %s: it was renamed or "
+				"replaced, or only the caller's mounts have it; start the job from "
+				"another",
+				spec->cwd);
+		else
+			err_sys(e, -error, "cannot enter the working directory %s", spec->cwd);
 		break;
 	case INIT_STAGE_OUTPUT:
 		err_sys(e, -error, "cannot write the job's output to %s", spec->output);

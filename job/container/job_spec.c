@@ -184,6 +184,18 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	return descriptor_spec_check(spec, NULL) < 0 ? -EINVAL : descriptor_spec_to_init(spec, s);
 }
 
+/* True if each node has a directory of its own at @path. */
+static bool is_of_each_node(const Mosix__JobSpec *spec, const char *path)
+{
+	for (size_t i = 0; i < spec->n_same_trees; i++) {
+		_cleanup_free_ char *tree = string_from(&spec->same_trees[i]);
+
+		if (tree && path_is_within(path, tree))
+			return true;
+	}
+	return path_is_of_node(path);
+}
+
 int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct err *e)
 {
 	struct init_spec s = {0};
@@ -211,6 +223,7 @@ int job_spec_to_init(const Mosix__JobSpec *spec, struct init_spec *ret, struct e
 		job_spec_init_done(&s);
 		return err_sys(e, r < 0 ? r : -EINVAL, "bad specification of the job");
 	}
+	s.cwd_inode = is_of_each_node(spec, s.cwd) ? 0 : spec->cwd_inode;
 	*ret = s;
 	return 0;
 }

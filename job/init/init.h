@@ -152,6 +152,7 @@ struct init_spec {
 	size_t script_count;
 	bool has_clock_offsets; /* the job gets a time namespace */
 	struct clock_times clock_offsets;
+	uint64_t cwd_inode; /* as in JobSpec */
 	const char *cwd;
 	const char *output;  /* file for standard output and error; NULL = keep them */
 	bool keeps_output;   /* that file is not emptied first */

@@ -18,6 +18,8 @@
 #define SPEC_VERSION_CLOSED_INPUT 6u
 #define SPEC_HAS_SCRIPTS 0x100u /* added to any version */
 #define SPEC_HAS_CLOCKS 0x200u  /* likewise */
+#define SPEC_HAS_CWD_INODE 0x400u
+#define SPEC_ADDITIONS (SPEC_HAS_SCRIPTS | SPEC_HAS_CLOCKS | SPEC_HAS_CWD_INODE)
 
 static void pack_string(struct packer *p, const char *s)
 {
@@ -80,7 +82,8 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 	const uint32_t version = lowest_version(s);
 
 	pack_u32(p, version | (s->script_count ? SPEC_HAS_SCRIPTS : 0) |
-			    (s->has_clock_offsets ? SPEC_HAS_CLOCKS : 0));
+			    (s->has_clock_offsets ? SPEC_HAS_CLOCKS : 0) |
+			    (s->cwd_inode ? SPEC_HAS_CWD_INODE : 0));
 	pack_u32(p, s->uid);
 	pack_u32(p, s->gid);
 	pack_u32(p, (uint32_t)s->group_count);
@@ -113,6 +116,8 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 		pack_u64(p, (uint64_t)s->clock_offsets.monotonic_ns);
 		pack_u64(p, (uint64_t)s->clock_offsets.boottime_ns);
 	}
+	if (s->cwd_inode)
+		pack_u64(p, s->cwd_inode);
 	pack_string(p, s->cwd);
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
@@ -207,7 +212,7 @@ static void unpack_scripts(struct unpacker *u, struct init_spec *s)
 
 static int unpack_all(struct unpacker *u, struct init_spec *s)
 {
-	const uint32_t head = unpack_u32(u), version = head & ~(SPEC_HAS_SCRIPTS | SPEC_HAS_CLOCKS);
+	const uint32_t head = unpack_u32(u), version = head & ~SPEC_ADDITIONS;
 
 	if (version < SPEC_VERSION || version > SPEC_VERSION_CLOSED_INPUT)
 		return -EPROTO;
@@ -243,6 +248,7 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 		s->clock_offsets.monotonic_ns = (int64_t)unpack_u64(u);
 		s->clock_offsets.boottime_ns = (int64_t)unpack_u64(u);
 	}
+	s->cwd_inode = head & SPEC_HAS_CWD_INODE ? unpack_u64(u) : 0;
 	s->cwd = unpack_string(u);
 	s->program = unpack_string(u);
 	s->argv = unpack_strings(u);

@@ -18,16 +18,20 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 #include <linux/capability.h>
+#include <linux/magic.h>
 #include <linux/sched.h>
 
 #include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/tether_mark.h"
+#include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/identity.h"
 #include "job/init/init_priv.h"
 
 #define QUEUE_RETRY_USEC 10000
@@ -44,14 +48,35 @@ void init_fail(enum init_stage stage, uint32_t detail, int error)
 	_exit(126);
 }
 
+static bool is_of_mfs(const char *path)
+{
+	struct statfs st;
+
+	return statfs(path, &st) == 0 && st.f_type == FUSE_SUPER_MAGIC;
+}
+
+/* The system's programs come through other mounts, and with same_trees they are this node's own. */
 static bool is_same_program(const struct init_spec *s)
 {
-	const int fd = open(s->program, O_PATH | O_CLOEXEC);
-	const bool is_same = descriptor_is_file(fd, s->program_inode);
+	_cleanup_fd_ int fd = open(s->program, O_PATH | O_CLOEXEC);
+	struct stat st;
 
-	if (fd >= 0)
-		close(fd);
-	return is_same;
+	if (descriptor_is_file(fd, s->program_inode))
+		return true;
+	return fd >= 0 && fstat(fd, &st) == 0 && st.st_uid == 0 &&
+	       (file_inode(st.st_ino) == file_inode(s->program_inode) ||
+		(!is_of_mfs(s->program) && is_of_mfs("/")));
+}
+
+/* The caller's directory keeps its number while the caller is in it, but not its name. */
+static void enter_directory(const struct init_spec *s)
+{
+	struct stat st;
+
+	if (chdir(s->cwd) < 0 || (s->cwd_inode && stat(".", &st) < 0))
+		init_fail(INIT_STAGE_CWD, 0, errno);
+	if (s->cwd_inode && file_inode(st.st_ino) != s->cwd_inode)
+		init_fail(INIT_STAGE_CWD, 0, ESTALE);
 }
 
 /* With same_trees, this node may lack the library. The loader would only warn about that. */
@@ -220,8 +245,7 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 	for (size_t i = 0; i < s->limit_count; i++)
 		set_limit(&s->limits[i]);
 	init_become_user(s);
-	if (chdir(s->cwd) < 0)
-		init_fail(INIT_STAGE_CWD, 0, errno);
+	enter_directory(s);
 	report_changed_scripts(s);
 	if (s->output)
 		open_output(s->output, s->keeps_output ? 0 : O_TRUNC);

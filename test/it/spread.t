@@ -322,6 +322,26 @@ for point in guest.cgroup guest.start; do
 	try "and after a crash of its guest at $point" crashes n2 $point
 done
 
+# replaced WANTED COMMAND: while the job of COMMAND starts, its directory and the link "far-link" get other targets
+replaced() {
+	lab sh n1 install -m 777 -d /run/mosix-fail
+	gives "$1" <<-SH
+		mkdir work; echo old >work/name; ln -s /usr/bin/basename .bin/far-link
+		program far <<<'cat name'
+		echo 'all: ; @far' >Makefile
+		point=/run/mosix-fail/daemon.job.start
+		program hold <<<": >\$PWD/ready; await \$PWD/go"
+		(cd work; $2) &
+		await ready; rm -f \$point.reached; echo pause >\$point; : >go; await \$point.reached
+		mv work moved; mkdir work; echo new >work/name; ln -sf /usr/bin/dirname .bin/far-link
+		rm \$point; wait
+	SH
+}
+try "a child keeps its directory if another takes that name" replaced old "spread 'hold; far'"
+try "so does a line of mosix-make" replaced old 'hold; mosix-make -f ../Makefile'
+try "mosix-run refuses" replaced 1 'hold; mosix-run -n n2 far 2>&1 | grep -c "renamed or replaced"'
+try "a child keeps a program of the system if the link to it changes" replaced b "spread 'hold; cd /; far-link a/b'"
+
 no_daemon() {
 	lab sh n1 rm -f /tmp/spread.ready /tmp/spread.go
 	gives home <<<"program far <<<where; spread ': >/tmp/spread.ready; await /tmp/spread.go; far; rm /tmp/spread.ready'" &

@@ -24,6 +24,7 @@
 #include "common/checkpoint/head.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/identity.h"
 #include "common/net/message.h"
 #include "common/system/cpu_mask.h"
 #include "common/system/scheduling.h"
@@ -160,6 +161,15 @@ static void set_inherited(struct parts *p)
 	p->spec.cwd.len = strlen(p->cwd);
 	p->spec.ignored_signals = p->ignored;
 	p->spec.n_ignored_signals = list_ignored_signals(p->ignored);
+}
+
+/* A job of the queue may start again when we have long gone, so it goes by the name alone. */
+static void set_cwd_inode(struct parts *p, const struct run_opts *o)
+{
+	struct stat st;
+
+	p->spec.has_cwd_inode = !o->queue && !o->restore && stat(".", &st) == 0;
+	p->spec.cwd_inode = p->spec.has_cwd_inode ? file_inode(st.st_ino) : 0;
 }
 
 static void set_options(struct parts *p, const struct run_opts *o, const struct user_io *io)
@@ -362,6 +372,7 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	p.spec.argv = argv;
 	p.spec.envp = envp;
 	set_inherited(&p);
+	set_cwd_inode(&p, o);
 	set_limits(&p);
 	set_terminal(&p, io);
 	set_options(&p, o, io);

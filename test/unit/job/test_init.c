@@ -213,6 +213,7 @@ static void test_automatic(void **state)
 		a.closed_input = bits & 8;
 		a.blocked_signals = UINT64_C(1) << 63;
 		a.program_inode = UINT64_C(1) << 40;
+		a.cwd_inode = bits & 2;
 		init_spec_pack(&p, &a);
 		assert_int_equal(p.data[0], a.automatic ? 5 + a.closed_input : 4);
 		assert_int_equal(init_spec_unpack(&b, p.data, p.len), 0);
@@ -222,6 +223,7 @@ static void test_automatic(void **state)
 		assert_int_equal(b.adopts, a.automatic && a.adopts);
 		assert_int_equal(b.blocked_signals, a.automatic ? a.blocked_signals : 0);
 		assert_int_equal(b.program_inode, a.automatic ? a.program_inode : 0);
+		assert_int_equal(b.cwd_inode, a.cwd_inode);
 		assert_string_equal(b.cwd, a.cwd);
 		init_spec_done(&b);
 		for (size_t cut = 0; cut < p.len; cut++)
