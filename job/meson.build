@@ -32,7 +32,7 @@ dep_job = declare_dependency(link_with: lib_job, dependencies: [dep_common, dep_
 # never built with sanitizers, because their runtimes cannot be linked statically.
 executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/descriptors.c', 'init/spec.c', 'init/start.c',
   'init/entry.c', 'init/script_digest.c', 'init/syscall_filter.c', 'init/waiting.c', '../common/fd.c',
-  '../ckpt/process/time_namespace.c',
+  '../common/system/time_namespace.c',
   c_args: job_args + ['-ffunction-sections'],
   link_args: ['-static', '-Wl,--gc-sections'],
   override_options: ['b_sanitize=none'],

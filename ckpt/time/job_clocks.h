@@ -25,8 +25,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "ckpt/process/time_namespace.h"
 #include "ckpt/worker.pb-c.h"
+#include "common/system/time_namespace.h"
 
 /* The frames (ckpt/transfer/transfer.h) at which both workers read their clocks. */
 enum clocks_moment {

@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-#include "ckpt/process/time_namespace.h"
+#include "common/system/time_namespace.h"
 #include "proto/mosix.pb-c.h"
 
 /* More than the Pings that can be late together, and so few that the clocks hardly drift. */

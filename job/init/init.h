@@ -32,8 +32,8 @@
 #include <sys/types.h>
 
 #include "ckpt/preload/environment.h"
-#include "ckpt/process/time_namespace.h"
 #include "common/pack.h"
+#include "common/system/time_namespace.h"
 #include "job/init/script_digest.h"
 #include "job/link/link.h"
 

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "ckpt/preload/user_paths.h"
-#include "ckpt/process/time_namespace.h"
+#include "common/system/time_namespace.h"
 
 /* Without the file, criu's offsets stay. They let the clocks continue where they were saved. */
 static int raise_offsets(void)

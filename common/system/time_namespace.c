@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and sets the offsets of time namespaces; see time_namespace.h. */
-#include "ckpt/process/time_namespace.h"
+#include "common/system/time_namespace.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,8 +3,8 @@
  * Reads and sets the offsets that a time namespace adds to its kernel's CLOCK_MONOTONIC and
  * CLOCK_BOOTTIME. The second also applies to /proc/uptime and to the start times in /proc.
  */
-#ifndef MOSIX_CKPT_PROCESS_TIME_NAMESPACE_H
-#define MOSIX_CKPT_PROCESS_TIME_NAMESPACE_H
+#ifndef MOSIX_COMMON_SYSTEM_TIME_NAMESPACE_H
+#define MOSIX_COMMON_SYSTEM_TIME_NAMESPACE_H
 
 #include <stdint.h>
 
