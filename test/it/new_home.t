@@ -52,6 +52,36 @@ lost_home() { # NODE
 try "a job goes on at a new home that lacks a mount, and the old home does not recover it" lost_home n3
 try "the new home ends a copy that waits for the old one on a third node" lost_home n1
 
+# Each job empties its result when it begins, and when it finds the file "go" adds a line.
+not_again() {
+	local old=() new kind program=': >$0.result; until [ -e go ]; do sleep 0.2; done; echo done >>$0.result'
+	new_directory
+	old+=("$(at n3 mosix-run -d -q -n 3 --retry 2 --checkpoint-every 1h --checkpoint-file series sh -c "$program" series)")
+	old+=("$(at n3 mosix-run -d -q -n 3 --retry 2 sh -c "$program" single)")
+	old+=("$(at n3 mosix-run -d -n 3 sh -c "$program" parked)")
+	wait_for 60 at n3 test -e series.result -a -e single.result -a -e parked.result
+	wait_for 60 at n3 mosixctl checkpoint "${old[0]}" series
+	wait_for 60 at n3 mosixctl checkpoint "${old[1]}" single
+	wait_for 60 at n3 mosixctl checkpoint "${old[2]}" parked
+	wait_for 60 at n3 mosixctl park "${old[2]}"
+	lab kill n3
+	wait_for 60 is_dead
+	at n2 touch go
+	for kind in series single parked; do
+		new=$(at n2 mosix-run -d -n 2 --restore $kind --new-home)
+		at n2 mosixctl wait "$new"
+	done
+	at n2 rm go
+	lab start n3
+	wait_for 60 no_link_down
+	refused 'restored it on another node' at n3 timeout 200 mosixctl wait "${old[0]}"
+	refused 'restored it on another node' at n3 timeout 200 mosixctl wait "${old[1]}"
+	refused 'restored it on another node' at n3 mosixctl migrate "${old[2]}" n3
+	at n3 mosixctl kill -KILL "${old[2]}"
+	assert_eq "$(at n2 cat series.result single.result parked.result | xargs)" "done done done"
+}
+try "the old home neither retries nor resumes a job that has ended at the new one" not_again
+
 cut_off() {
 	local old other
 	new_directory
