@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that each waiting job runs exactly once, or is reported as lost with its node, whatever fails.
-# wide: 1,000 waiting jobs through kill -9, a partition, and power cuts of a node and of home; a full disk
+# wide: 1,000 waiting jobs through kill -9, a partition, and power cuts of a node and of home; a full disk; dead locks
 # campaign: 1,000 jobs for each fault; --retry with a dead node; a damaged file
 # time limit: 1200 s
 # shellcheck disable=SC2016
@@ -122,6 +122,43 @@ recorded_start() {
 }
 ! campaign || try "a job whose start a power cut of home has held back runs later" recorded_start eval "lab kill n1; boots n1"
 ! campaign || try "a job whose grant its node has forgotten runs once" recorded_start crash n2
+
+# The second task starts while the disk takes no entries of the queue.
+unrecorded_task() {
+	local array
+	afresh
+	array=$(here mosix-run --array 1-2%1 --on n1 --retry 1 -o /dev/null sh -c \
+		'echo $MOSIX_INDEX >>ran; sync . ran; until [ -e go$MOSIX_INDEX ]; do sleep 0.1; done')
+	wait_for 20 here test -s ran
+	fail_at n1 ledger/write pause
+	here touch go1
+	wait_for 20 here grep -qx 2 ran
+	lab kill n1
+	boots n1
+	here touch go1 go2
+	ends_with 0 "$array"
+	assert_eq "$(here grep -cx 2 ran)" 2 "tries of the second task"
+}
+try "a task that has only just started keeps its --retry through a power cut of home" unrecorded_task
+
+# A machine without power closes no connection, so home's file server still holds its locks.
+own_locks() {
+	local retried recovered
+	local program='exec 3>>$0; flock -n 3 || exit 9; : >$0.held; until [ -e go ]; do sleep 0.2; done'
+	afresh
+	retried=$(submit -n n2 --retry 1 sh -c "$program" one)
+	recovered=$(here mosix-run -d -n n2 --recover --checkpoint-every 1h --checkpoint-file saved sh -c "$program" two)
+	wait_for 20 here test -e one.held -a -e two.held
+	wait_for 20 here mosixctl checkpoint "$recovered" saved
+	lab net n2 cut
+	lab kill n2
+	boots n2
+	lab net n2 heal
+	here touch go
+	ends_with 0 "$retried"
+	ends_with 0 "$recovered"
+}
+try "the locks that jobs had on a rebooted node hinder neither --retry nor --recover" own_locks
 
 full_disk() {
 	local blocker job
