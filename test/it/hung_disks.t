@@ -73,6 +73,24 @@ hung_state() {
 }
 step "jobs start while the disk of mosixd hangs, and commands that need that disk wait or fail" hung_state
 
+disk late /srv/server
+on_exit "lab sh n1 sh -c 'systemctl kill -s CONT late-disk; sed -i /^#hung/,\\\$d /etc/mosix/mosixd.conf'"
+hung_server() {
+	lab sh n1 sh -ec 'cd /srv/server.disk; chmod 755 .; mkdir tree; install -m 644 /etc/mosix/mosix.map map
+		printf "#hung\n[cluster]\nsame_trees = /srv/server/tree\n[node]\nmap = /srv/server/map\n" >>/etc/mosix/mosixd.conf
+		systemctl reload mosixd'
+	here mosix-run true
+	lab sh n1 systemctl kill -s STOP late-disk
+	here timeout 60 mosix-run -n n1 true &
+	assert_match "$(fails lab sh n1 timeout 20 mosixd --reload 2>&1)" "timed out"
+	answers
+	lab sh n1 systemctl kill -s CONT late-disk
+	wait $!
+	lab sh n1 sh -c 'sed -i "/^#hung/,\$d" /etc/mosix/mosixd.conf'
+	wait_for 20 lab sh n1 systemctl reload mosixd
+}
+step "mosixd answers while the server of its map and of one of same_trees hangs" hung_server
+
 hung_thaw() {
 	local job
 	job=$(here mosix-run -d -n n1 sh -c "$waiting")

@@ -205,6 +205,15 @@ signal.sigwait([signal.SIGUSR1]); os.ftruncate(result, 0)' &
 }
 try "nor does a copy whose mosix-run was killed meanwhile" killed_while_cut
 
+# A reboot empties /run.
+lost_copies_return() {
+	wait_for 10 lab sh n1 diff -r --no-dereference /run/mosix/lost-copies /var/lib/mosix/lost-copies
+	lab sh n1 sh -ec 'systemctl stop mosixd; rm -r /run/mosix/lost-copies; systemctl start mosixd'
+	assert_match "$(lab sh n1 ls /run/mosix/lost-copies/2)" '^[0-9]'
+	wait_for 30 no_link_down
+}
+try "home keeps the records of such copies on its disk" lost_copies_return
+
 campaign || exit 0
 
 # When a node fails that has been up for long, home forgets its old lost copies.
