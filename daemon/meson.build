@@ -272,13 +272,6 @@ executable('mosix-metrics', 'api/metrics_main.c', 'api/metrics_http.c', 'base/ac
   install_dir: libexecdir,
 )
 
-executable('mosix-scratch', 'copies/scratch_main.c', '../job/container/scratch_folder.c',
-  include_directories: root_inc,
-  dependencies: dep_common,
-  install: true,
-  install_dir: libexecdir,
-)
-
 executable('mosix-anchor', 'anchor_main.c', '../common/rights/confine.c',
   '../common/rights/call_filter.c',
   override_options: ['b_sanitize=none', 'b_coverage=false'],

@@ -14,7 +14,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/spawn.h"
 #include "daemon/copies/copies_priv.h"
-#include "job/container/scratch_folder.h"
+#include "job/scratch/folder.h"
 
 static struct {
 	struct process process;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Names the scratch folders of copies (job/container/scratch_folder.h), without touching their
+ * Names the scratch folders of copies (job/scratch/folder.h), without touching their
  * disk. A copy's guest creates the folder, and mosix-scratch deletes it.
  *
  * A folder is in use while a link in SCRATCH_MARKS, named after the copy, has the folder's name as
@@ -9,10 +9,8 @@
 #ifndef MOSIX_DAEMON_COPIES_SCRATCH_H
 #define MOSIX_DAEMON_COPIES_SCRATCH_H
 
-#include "common/config/settings.h"
 #include "common/err.h"
 
-#define SCRATCH_MARKS CONF_RUN "/scratch-marks"
 #define SCRATCH_PATH_MAX 128
 
 struct copy;

@@ -11,7 +11,7 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "job/container/scratch_folder.h"
+#include "job/scratch/folder.h"
 
 /* A block that lasts less than BURST_MS doubles the next. A crash skips the rest of a block. */
 #define BLOCK_MIN 64

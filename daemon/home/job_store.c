@@ -23,7 +23,7 @@
 #include "daemon/base/storage/disk_task.h"
 #include "daemon/base/storage/journal.h"
 #include "daemon/home/jobs.h"
-#include "job/container/scratch_folder.h"
+#include "job/scratch/folder.h"
 
 /* Delay before a failed write is retried; the disk may be full. */
 #define RETRY_SECONDS 10.0

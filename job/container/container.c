@@ -31,8 +31,8 @@
 #include "common/word_list.h"
 #include "job/container/driver_files.h"
 #include "job/container/node_devices.h"
-#include "job/container/scratch_folder.h"
 #include "job/gpus/discovery.h"
+#include "job/scratch/folder.h"
 #include "proto/mosix.pb-c.h"
 
 #define CONTAINER_DIR CONF_JOB_DIR "/copy"

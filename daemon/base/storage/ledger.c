@@ -13,7 +13,7 @@
 #include "common/log.h"
 #include "daemon/base/storage/disk_task.h"
 #include "daemon/base/watchers.h"
-#include "job/container/scratch_folder.h"
+#include "job/scratch/folder.h"
 
 #define DELAY_SECONDS 1.0
 #define RETRY_SECONDS 10.0

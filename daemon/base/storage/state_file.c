@@ -12,7 +12,7 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "daemon/base/storage/disk_task.h"
-#include "job/container/scratch_folder.h"
+#include "job/scratch/folder.h"
 
 struct order {
 	struct state_file file;

@@ -51,14 +51,14 @@ static _Noreturn void close_holders(void)
 static int start_process(void)
 {
 	struct child_setup setup = {.name = NAME, .close_fds = true, .keep = {ends[1]}};
-	_cleanup_fd_ int ours = -1, theirs = -1;
+	_cleanup_fd_ int ours = -1;
 	int life[2];
 	pid_t pid;
 
 	if (pipe2(life, O_CLOEXEC) < 0)
 		return -errno;
 	ours = life[0];
-	theirs = setup.keep[1] = life[1];
+	setup.keep[1] = life[1];
 	pid = child_fork(&setup, NULL);
 	if (pid == 0) {
 		signal(SIGTERM, SIG_IGN); /* a shutdown sends it to both processes */
@@ -67,6 +67,7 @@ static int start_process(void)
 			close_holders();
 		_exit(pid < 0);
 	}
+	fd_close(life[1]);
 	if (pid < 0)
 		return pid;
 	return child_wait(pid) == 0 ? steal_fd(&ours) : -EAGAIN;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Creates scratch folders, and keeps the reserve as a directory of files; see scratch_folder.h. */
-#include "job/container/scratch_folder.h"
+/* Creates scratch folders, and keeps the reserve as a directory of files; see folder.h. */
+#include "job/scratch/folder.h"
 
 #include <errno.h>
 #include <fcntl.h>

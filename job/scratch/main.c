@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * main() of mosix-scratch, which deletes the scratch folders that have no mark (scratch.h). It
+ * main() of mosix-scratch, which deletes the scratch folders that have no mark in SCRATCH_MARKS. It
  * moves them into SCRATCH_GONE, and has find(1) empty that. find follows no link, and copes with
  * trees of any depth.
  */
-#include "daemon/copies/scratch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,7 +19,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "job/container/scratch_folder.h"
+#include "job/scratch/folder.h"
 
 static bool is_unused(int marks, const char *name)
 {
@@ -35,13 +34,14 @@ static bool is_unused(int marks, const char *name)
 }
 
 /* Its inode number is a name that SCRATCH_GONE cannot have yet. */
-static void move_away(int top, const struct dirent *e)
+static void move_away(const struct dirent *e)
 {
-	char to[SCRATCH_PATH_MAX];
+	char from[sizeof(CONF_SCRATCH) + NAME_MAX + 1], to[sizeof(SCRATCH_GONE) + 24];
 
+	snprintf(from, sizeof(from), CONF_SCRATCH "/%s", e->d_name);
 	snprintf(to, sizeof(to), SCRATCH_GONE "/%" PRIu64, (uint64_t)e->d_ino);
-	if (renameat(top, e->d_name, AT_FDCWD, to) < 0 && errno != ENOENT)
-		log_warn("Cannot move " CONF_SCRATCH "/%s away: %s", e->d_name, strerror(errno));
+	if (rename(from, to) < 0 && errno != ENOENT)
+		log_warn("Cannot move %s away: %s", from, strerror(errno));
 }
 
 /* Enters a copy of SCRATCH_GONE's mount that has no mounts below it, so that no path leads into
@@ -65,7 +65,7 @@ int main(void)
 	    fd_opendir(AT_FDCWD, CONF_SCRATCH, &top) == 0) {
 		for (const struct dirent *e; (e = readdir(top));)
 			if (is_unused(marks, e->d_name))
-				move_away(dirfd(top), e);
+				move_away(e);
 		if (enter_gone())
 			execl("/usr/bin/find", "find", ".", "-xdev", "-mindepth", "1", "-delete",
 			      NULL);

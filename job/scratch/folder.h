@@ -7,8 +7,8 @@
  * By default that disk also holds CONF_STATE, and a job may fill it. So before such a job starts,
  * some room and inodes are set aside for the records of other jobs.
  */
-#ifndef MOSIX_JOB_CONTAINER_SCRATCH_FOLDER_H
-#define MOSIX_JOB_CONTAINER_SCRATCH_FOLDER_H
+#ifndef MOSIX_JOB_SCRATCH_FOLDER_H
+#define MOSIX_JOB_SCRATCH_FOLDER_H
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -16,7 +16,8 @@
 #include "common/config/settings.h"
 #include "common/err.h"
 
-#define SCRATCH_GONE CONF_SCRATCH "/gone" /* holds the folders that are being deleted */
+#define SCRATCH_MARKS CONF_RUN "/scratch-marks" /* see daemon/copies/scratch.h */
+#define SCRATCH_GONE CONF_SCRATCH "/gone"       /* holds the folders that are being deleted */
 
 /* CONF_SCRATCH_DISK may be a disk that users can write, so a user might have made CONF_SCRATCH. */
 bool scratch_top_is_ours(void);
