@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -386,4 +387,36 @@ int shared_files_check(pid_t init, struct snapshot *job, unsigned int kinds, str
 		free(c);
 	}
 	return r == 0 || r == -EBUSY ? r : err_sys(e, r, "Cannot check the job's files");
+}
+
+static int map_for_a_moment(void *place)
+{
+	_cleanup_fd_ int fd = fd_reopen(*(const int *)place, O_RDWR | O_NONBLOCK);
+	void *page;
+
+	if (fd < 0)
+		return fd == -EPERM ? -EBUSY : fd; /* see guard_opens in mosixd.conf(5) */
+	page = mmap(NULL, 1, PROT_READ, MAP_SHARED, fd, 0);
+	return page == MAP_FAILED ? -errno : munmap(page, 1);
+}
+
+int shared_files_claim(struct snapshot *job, struct err *e)
+{
+	struct proc_file file;
+
+	for (struct holding *h = NULL; snapshot_next(job, HOLDS_MAPPING, &h);) {
+		_cleanup_fd_ int place = -1;
+
+		if (!shared_files_describe(h, &file) || classify_file(&file) != SHARED_MAPPED ||
+		    is_job_memory(&file) || has_record_lock(&file))
+			continue;
+		place = open(file.link, O_PATH | O_CLOEXEC);
+		if (place >= 0 && file_reader_as_user(map_for_a_moment, &place) == -EBUSY)
+			return err_set(
+				e, -EBUSY,
+				"the job maps %.200s, which a program on another node writes; "
+				"try again when that has closed the file",
+				holding_name(h) ? holding_name(h) : "a file");
+	}
+	return snapshot_error(job);
 }

@@ -34,6 +34,11 @@ enum shared_use {
  * names the first one; or another negative errno. Call it after file_reader_become().
  */
 int shared_files_check(pid_t init, struct snapshot *job, unsigned int kinds, struct err *e);
+/*
+ * At home, mosix-mfsd calls other jobs home before it lets a program map their file, but lets criu
+ * pass. So this maps each such file of a restored job once more. Returns as shared_files_check().
+ */
+int shared_files_claim(struct snapshot *job, struct err *e);
 /* True if the job has a named pipe open. */
 bool shared_files_has_named_pipe(struct snapshot *job);
 /*

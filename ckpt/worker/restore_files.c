@@ -268,17 +268,18 @@ static int protect_init(const struct destination *d)
 static int check_ties_to_home(struct destination *d)
 {
 	const unsigned int mappings = SHARED_MAPPED | SHARED_READ_MAPPING | SHARED_ELSEWHERE;
+	const bool is_away = d->cmd->away_from;
 	_cleanup_snapshot_ struct snapshot *job = NULL;
 	int r;
 
-	if (!d->checkpoint || !d->cmd->away_from || (d->kept && d->kept->stays_away))
+	if (!d->checkpoint || (is_away && d->kept && d->kept->stays_away))
 		return 0;
 	r = file_reader_become(&d->user);
 	if (r == 0) {
 		job = snapshot_take(d->w->cgroup);
-		r = locks_check_restored(job, &d->err);
+		r = is_away ? locks_check_restored(job, &d->err) : shared_files_claim(job, &d->err);
 	}
-	if (r == 0)
+	if (r == 0 && is_away)
 		r = shared_files_check(d->init, job, mappings, &d->err);
 	file_user_become_root();
 	return r == -EBUSY ? -ESTALE : r;

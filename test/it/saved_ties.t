@@ -70,12 +70,13 @@ recovered_lock() {
 try "it is also recovered at home" recovered_lock
 
 # The other program maps the file, and sets its first byte when it is told to.
-map_at_home() {
-	here timeout 300 python3 -c "import mmap, os, time
+writer="import mmap, os, time
 $maps
 os.mkdir('mapped')
 while not os.path.exists('go'): time.sleep(0.1)
-pages[0] = 1" &
+pages[0] = 1"
+map_at_home() {
+	here timeout 300 python3 -c "$writer" &
 	wait_for 30 here test -e mapped
 }
 sees_the_byte() {
@@ -141,6 +142,19 @@ queued() {
 	kill_job
 }
 try "a restore that has waited in the queue goes home too" queued
+
+mapped_by_job() {
+	local other
+	start "$maps" -n n1
+	save_and_kill
+	other=$(here mosix-run -d -n n2 python3 -c "$writer")
+	wait_for 30 here test -e mapped
+	restore -n n1
+	assert_eq "$(here mosixctl ps -o node "$other" | tail -n 1 | xargs)" n1 "node of the other job"
+	sees_the_byte
+	here mosixctl wait "$other"
+}
+try "a restore at home calls another job home that maps the same file" mapped_by_job
 
 # The child maps the file before anybody else does.
 family() {
