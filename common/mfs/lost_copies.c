@@ -77,50 +77,48 @@ void lost_copies_forget(uint32_t node, int64_t age_ms)
 			has_changed = true;
 }
 
-/* Makes the directory of @node in @to equal to that in @from. */
-static int copy_node(int from, int to, const char *node)
+/* Makes the directory of @node in @to_top equal to that in @from_top. */
+static int copy_node(const char *from_top, const char *to_top, const char *node)
 {
 	_cleanup_dir_ DIR *source = NULL, *target = NULL;
+	char path[sizeof(TOP_ON_DISK) + NAME_MAX + 8];
 	const struct dirent *e;
 	struct stat st;
-	int r = fd_opendir(from, node, &source);
+	int from, to, r;
 
-	if (r == 0 && mkdirat(to, node, 0700) < 0 && errno != EEXIST)
-		r = -errno;
-	if (r == 0)
-		r = fd_opendir(to, node, &target);
-	if (r < 0)
-		return r;
+	snprintf(path, sizeof(path), "%s/%s", from_top, node);
+	from = fd_opendir(AT_FDCWD, path, &source) < 0 ? -1 : dirfd(source);
+	snprintf(path, sizeof(path), "%s/%s", to_top, node);
+	r = mkdir_p(path, 0700);
+	to = r < 0 || fd_opendir(AT_FDCWD, path, &target) < 0 ? -1 : dirfd(target);
+	if (from < 0 || to < 0)
+		return r < 0 ? r : -EIO;
 	while ((e = readdir(target)))
-		if (fstatat(dirfd(source), e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 &&
-		    errno == ENOENT && unlinkat(dirfd(target), e->d_name, 0) < 0)
+		if (fstatat(from, e->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 && errno == ENOENT &&
+		    unlinkat(to, e->d_name, 0) < 0)
 			r = -errno;
 	while ((e = readdir(source)))
-		if (symlinkat("lost", dirfd(target), e->d_name) < 0 && errno != EEXIST)
+		if (symlinkat("lost", to, e->d_name) < 0 && errno != EEXIST)
 			r = -errno;
-	return fsync(dirfd(target)) < 0 ? -errno : r;
+	return fsync(to) < 0 ? -errno : r;
 }
 
 static int copy_all(const char *from, const char *to)
 {
-	_cleanup_dir_ DIR *source = NULL, *target = NULL;
-	int r = mkdir_p(to, 0700);
+	_cleanup_dir_ DIR *nodes = NULL;
+	int r = fd_opendir(AT_FDCWD, from, &nodes);
 
-	if (r == 0)
-		r = fd_opendir(AT_FDCWD, to, &target);
-	if (r == 0)
-		r = fd_opendir(AT_FDCWD, from, &source);
-	for (const struct dirent *e; r == 0 && (e = readdir(source));)
+	for (const struct dirent *e; r == 0 && (e = readdir(nodes));)
 		if (e->d_name[0] != '.')
-			r = copy_node(dirfd(source), dirfd(target), e->d_name);
-	return r == -ENOENT ? 0 : r;
+			r = copy_node(from, to, e->d_name);
+	return r;
 }
 
 void lost_copies_load(void)
 {
 	/* An earlier daemon may have died before it could save them. */
 	has_changed = path_exists(TOP);
-	if (!has_changed && path_exists(TOP_ON_DISK) && copy_all(TOP_ON_DISK, TOP ".new") == 0)
+	if (!has_changed && copy_all(TOP_ON_DISK, TOP ".new") == 0)
 		(void)rename(TOP ".new", TOP);
 }
 

@@ -81,17 +81,19 @@ void scratch_sweep(struct mosixd *d)
 	bool is_marked = true;
 	uint64_t job;
 	uint32_t gen;
+	int marks;
 
-	if (mkdir_p(SCRATCH_MARKS, 0700) < 0 || fd_opendir(AT_FDCWD, SCRATCH_MARKS, &dir) < 0)
+	(void)mkdir_p(SCRATCH_MARKS, 0700);
+	marks = fd_opendir(AT_FDCWD, SCRATCH_MARKS, &dir) < 0 ? -1 : dirfd(dir);
+	if (marks < 0)
 		return;
 	for (const struct dirent *e; (e = readdir(dir));)
 		if (copy_parse_title(e->d_name, &job, &gen) && !copies_find(d, job, gen))
-			(void)unlinkat(dirfd(dir), e->d_name, 0);
+			(void)unlinkat(marks, e->d_name, 0);
 	/* A folder that 0.9.0 has made has the name of its copy, and no mark. */
 	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
 		c->has_scratch = true;
-		is_marked &=
-			symlinkat(copy_title(c), dirfd(dir), copy_title(c)) == 0 || errno == EEXIST;
+		is_marked &= symlinkat(copy_title(c), marks, copy_title(c)) == 0 || errno == EEXIST;
 	}
 	if (is_marked)
 		start_remover(d);

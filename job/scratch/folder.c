@@ -48,12 +48,11 @@ static void fill_reserve(void)
 void scratch_reserve_release(size_t bytes)
 {
 	_cleanup_dir_ DIR *dir = NULL;
+	const int fd = fd_opendir(AT_FDCWD, RESERVE, &dir) < 0 ? -1 : dirfd(dir);
 	const struct dirent *e;
 
-	if (fd_opendir(AT_FDCWD, RESERVE, &dir) < 0)
-		return;
-	while (!has_room(bytes) && (e = readdir(dir)))
-		(void)unlinkat(dirfd(dir), e->d_name, 0);
+	while (fd >= 0 && !has_room(bytes) && (e = readdir(dir)))
+		(void)unlinkat(fd, e->d_name, 0);
 }
 
 bool scratch_top_is_ours(void)
