@@ -13,7 +13,6 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/number.h"
 #include "common/rights/confine.h"
 #include "common/system/child.h"
 
@@ -74,11 +73,16 @@ static int connect_to_helper(void)
 
 void handshake_fork_helpers(void)
 {
-	_cleanup_free_ char *map = NULL;
+	forks_helpers = true;
+}
 
-	/* User 0 of "unshare -r" is an ordinary user, and has no other ID to change to. */
-	forks_helpers = file_read_at(AT_FDCWD, "/proc/self/uid_map", 4096, &map, NULL) < 0 ||
-			number_after(map, " 0 ", 10) == 0;
+/* User 0 of "unshare -r", or one without capabilities, cannot change its ID. */
+static bool give_up_rights(void)
+{
+	const int r = confine_as_helper(0, CALLS_OF_HELPER);
+
+	return r == 0 || ((r == -EPERM || r == -EINVAL) && confine_capabilities(0) == 0 &&
+			  call_filter_install(CALLS_OF_HELPER) == 0);
 }
 
 static int fork_helper(void)
@@ -99,7 +103,7 @@ static int fork_helper(void)
 		return pid < 0 ? pid : steal_fd(&ours);
 	for (int fd = 0; fd <= STDERR_FILENO; fd++)
 		(void)dup2(theirs, fd);
-	if (confine_as_helper(0, CALLS_OF_HELPER) == 0)
+	if (give_up_rights())
 		handshake_serve(theirs);
 	_exit(EXIT_SUCCESS);
 }

@@ -195,6 +195,8 @@ roots_job() {
 		}
 		soon() { for _ in {1..400}; do "$@" && return; sleep 0.05; done; false; }
 		same "$(mosix-rsh $part id -u)" 0
+		unshare -r mosix-rsh $part true
+		setpriv --bounding-set=-all mosix-rsh $part true
 		port=$(mosix-rsh $part ss -Hltnp | sed -n 's/.*:\(21[0-9]*\) .*mosix-rshd.*/\1/p')
 		exec 3<>"/dev/tcp/$part/$port"
 		CHECK="$(declare -f soon reads_without_rights); soon reads_without_rights" mosix-rsh $part 'bash -c "$CHECK"'
