@@ -281,7 +281,7 @@ executable('mosix-anchor', 'anchor_main.c', '../common/rights/confine.c',
 )
 
 # Older releases of Linux-PAM have no file for pkg-config.
-executable('mosix-admit', 'admit/main.c', 'admit/pam_rules.c',
+executable('mosix-admit', 'admit/main.c', 'admit/pam_rules.c', 'admit/pam_text.c',
   include_directories: root_inc,
   dependencies: [dep_common, dep_proto,
     meson.get_compiler('c').find_library('pam', has_headers: 'security/pam_appl.h')],

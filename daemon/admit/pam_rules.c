@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
-#include <limits.h>
 #include <security/pam_appl.h>
 #include <stdbool.h>
 #include <string.h>
@@ -16,17 +15,13 @@
 #include "common/cleanup.h"
 #include "common/config/ini.h"
 #include "common/fd.h"
+#include "daemon/admit/pam_text.h"
 
 #define SERVICE "mosix"
-#define BLANKS " \t\r"
 #define FILE_MAX (1u << 20)
-#define FILES_MAX 32
 
-struct copy {
+struct question {
 	const char *user;
-	int dir;
-	char included[FILES_MAX][PATH_MAX]; /* the copy of each has its index as its name */
-	size_t count;
 	bool sssd_refuses;
 };
 
@@ -68,6 +63,18 @@ static int run_rules(int dir, const char *service, const char *user)
 	return r == PAM_NEW_AUTHTOK_REQD ? PAM_SUCCESS : r;
 }
 
+/* Like run_rules(), for the text of a service's file. */
+static int run_text(const char *rules, const char *service, const char *user)
+{
+	_cleanup_fd_ int dir = make_directory();
+
+	/* PAM complains in the log if "other" is missing. */
+	if (file_create_at(dir, service, rules, strlen(rules), 0600) < 0 ||
+	    file_create_at(dir, "other", "", 0, 0600) < 0)
+		return PAM_AUTHINFO_UNAVAIL;
+	return run_rules(dir, service, user);
+}
+
 /* ------------------------------------------------------------------ SSSD */
 
 /* True if SSSD uses Active Directory, and no setting says what it should think of our service. */
@@ -103,117 +110,23 @@ static bool is_unmapped_in_sssd(void)
 }
 
 /* Runs @module, which is pam_sss with its arguments, as the only rule. */
-static bool sssd_admits(struct copy *c, const char *module)
+static bool sssd_admits(void *data, const char *module)
 {
-	const char *service = is_unmapped_in_sssd() ? "sshd" : SERVICE;
-	_cleanup_fd_ int dir = make_directory();
 	_cleanup_free_ char *rule = NULL;
-	int r = asprintf(&rule, "account required %s\n", module);
+	struct question *q = data;
+	int r;
 
-	/* PAM complains in the log if "other" is missing. */
-	if (r < 0 || file_create_at(dir, service, rule, (size_t)r, 0600) < 0 ||
-	    file_create_at(dir, "other", "", 0, 0600) < 0)
+	if (asprintf(&rule, "account required %s\n", module) < 0)
 		return false;
-	r = run_rules(dir, service, c->user);
-	c->sssd_refuses = r != PAM_SUCCESS && r != PAM_USER_UNKNOWN;
+	r = run_text(rule, is_unmapped_in_sssd() ? "sshd" : SERVICE, q->user);
+	q->sssd_refuses = r != PAM_SUCCESS && r != PAM_USER_UNKNOWN;
 	return r == PAM_SUCCESS;
 }
 
 /* ------------------------------------------------------------------ the copy */
 
-/* Cuts the next word off *@line. One in square brackets may have blanks, and loses the brackets. */
-static char *take_word(char **line)
-{
-	char *word = *line + strspn(*line, BLANKS);
-	const char *ends = *word == '[' ? "]" : BLANKS;
-
-	word += *word == '[';
-	*line = word + strcspn(word, ends);
-	if (**line)
-		*(*line)++ = '\0';
-	return word;
-}
-
-/* True if the first word of @module is a path of the file @name. */
-static bool is_module(const char *module, const char *name)
-{
-	const size_t end = strcspn(module, BLANKS);
-	const char *slash = memrchr(module, '/', end), *file = slash ? slash + 1 : module;
-
-	return file + strlen(name) == module + end && !strncmp(file, name, strlen(name));
-}
-
-/* A control without "=", such as "required", treats a due password like a success already. */
-static void write_control(FILE *out, const char *control)
-{
-	const char *success = strstr(control, "success");
-	const char *key = success ? success : strstr(control, "default");
-	char action[16] = "bad";
-
-	if (key)
-		(void)sscanf(key, "%*[a-z] = %15s", action);
-	if (strchr(control, '='))
-		fprintf(out, "[%s new_authtok_reqd=%s]", control, action);
-	else
-		fputs(control, out);
-}
-
-/* PAM refuses everybody if an included file is missing, as one beyond FILES_MAX is. */
-static void write_include(struct copy *c, FILE *out, const char *kind, const char *name)
-{
-	size_t i = 0;
-
-	while (i < c->count && strcmp(c->included[i], name) != 0)
-		i++;
-	fprintf(out, "account %s %s/%zu\n", kind, fd_link(c->dir).s, i);
-	if (i == c->count && i < FILES_MAX)
-		snprintf(c->included[c->count++], sizeof(c->included[0]), "%s", name);
-}
-
-static void write_rule(struct copy *c, FILE *out, char *line)
-{
-	const char *type = take_word(&line), *control = take_word(&line);
-	const char *bare_type = type + (*type == '-'), *module = line + strspn(line, BLANKS);
-
-	if (!*type || !strcasecmp(bare_type, "auth") || !strcasecmp(bare_type, "session") ||
-	    !strcasecmp(bare_type, "password"))
-		return;
-	if (!strcasecmp(type, "@include")) {
-		write_include(c, out, "include", control);
-	} else if (!strcasecmp(control, "include") || !strcasecmp(control, "substack")) {
-		write_include(c, out, control, take_word(&line));
-	} else {
-		/* Other rules may jump over this one, so something must keep its place. */
-		if (is_module(module, "pam_faillock.so") ||
-		    (is_module(module, "pam_sss.so") && sssd_admits(c, module)))
-			module = "pam_permit.so";
-		fprintf(out, "%s ", type);
-		write_control(out, control);
-		fprintf(out, " %s\n", module);
-	}
-}
-
-/* Returns the next line of *@text without its comment, and with the lines that continue it. */
-static char *take_line(char **text)
-{
-	char *line = *text;
-
-	for (char *end; (end = strpbrk(*text, "#\n")) && *end == '\n'; *text = end) {
-		char *last = end;
-
-		while (last > line && strchr(BLANKS, last[-1]))
-			last--;
-		if (last == line || last[-1] != '\\')
-			break;
-		last[-1] = *end = ' ';
-	}
-	(void)strsep(text, "\n");
-	line[strcspn(line, "#")] = '\0';
-	return line;
-}
-
 /* Looks where PAM does. A file that is missing there is missing in the copy too. */
-static bool copy_file(struct copy *c, const char *name, const char *new_name)
+static bool copy_file(struct pam_text *c, const char *name, int to, const char *new_name)
 {
 	static const char *const dirs[] = {"/etc/pam.d", "/usr/lib/pam.d", "/usr/etc/pam.d"};
 	_cleanup_free_ char *text = NULL, *rules = NULL;
@@ -229,29 +142,47 @@ static bool copy_file(struct copy *c, const char *name, const char *new_name)
 	out = r < 0 ? NULL : open_memstream(&rules, &len);
 	if (!out)
 		return r == -ENOENT;
-	for (char *rest = text; rest;)
-		write_rule(c, out, take_line(&rest));
-	return fclose(out) == 0 && file_create_at(c->dir, new_name, rules, len, 0600) == 0;
+	pam_text_adapt(c, text, out);
+	return fclose(out) == 0 && file_create_at(to, new_name, rules, len, 0600) == 0;
 }
 
-enum pam_verdict pam_rules_ask(const char *user)
+/* Returns a code of PAM. Without @ask_sssd, that is PAM_INCOMPLETE if the rules get to pam_sss. */
+static int run_copy(struct question *q, bool skips_gaps, bool ask_sssd)
 {
 	_cleanup_fd_ int dir = make_directory();
-	struct copy c = {.user = user, .dir = dir};
+	const struct fd_link path = fd_link(dir);
+	struct pam_text c = {.dir = path.s,
+			     .skips_gaps = skips_gaps,
+			     .sssd_admits = ask_sssd ? sssd_admits : NULL,
+			     .data = q};
 	/* PAM takes the rules of "other" if the service has none. */
-	bool is_whole = copy_file(&c, SERVICE, SERVICE) && copy_file(&c, "other", "other");
-	int r;
+	bool is_whole =
+		copy_file(&c, SERVICE, dir, SERVICE) && copy_file(&c, "other", dir, "other");
 
 	for (size_t i = 0; is_whole && i < c.count; i++) {
 		char number[24];
 
 		snprintf(number, sizeof(number), "%zu", i);
-		is_whole = copy_file(&c, c.included[i], number);
+		is_whole = copy_file(&c, c.included[i], dir, number);
 	}
-	r = is_whole ? run_rules(dir, SERVICE, user) : PAM_AUTHINFO_UNAVAIL;
+	return is_whole ? run_rules(dir, SERVICE, q->user) : PAM_AUTHINFO_UNAVAIL;
+}
+
+enum pam_verdict pam_rules_ask(const char *user)
+{
+	/* Linux-PAM 1.5 reads this as one rule, and 1.7 as two. */
+	const int gap =
+		run_text("account required pam_permit.so \\\n\naccount required pam_deny.so\n",
+			 SERVICE, user);
+	struct question q = {.user = user};
+	int r = gap == PAM_AUTHINFO_UNAVAIL ? gap : run_copy(&q, gap == PAM_SUCCESS, false);
+
+	/* The rules let local users skip SSSD, so that they need not wait while it hangs. */
+	if (r == PAM_INCOMPLETE || r == PAM_MODULE_UNKNOWN)
+		r = run_copy(&q, gap == PAM_SUCCESS, true);
 	if (r == PAM_AUTHINFO_UNAVAIL)
 		return VERDICT_UNKNOWN;
 	if (r == PAM_SUCCESS)
 		return VERDICT_ADMITTED;
-	return c.sssd_refuses ? VERDICT_REFUSED_BY_SSSD : VERDICT_REFUSED;
+	return q.sssd_refuses ? VERDICT_REFUSED_BY_SSSD : VERDICT_REFUSED;
 }

@@ -11,8 +11,8 @@
  *
  * It blocks, and needs root.
  */
-#ifndef MOSIX_DAEMON_BASE_PAM_RULES_H
-#define MOSIX_DAEMON_BASE_PAM_RULES_H
+#ifndef MOSIX_DAEMON_ADMIT_PAM_RULES_H
+#define MOSIX_DAEMON_ADMIT_PAM_RULES_H
 
 enum pam_verdict {
 	VERDICT_ADMITTED,

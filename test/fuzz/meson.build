@@ -30,6 +30,7 @@ fuzz_targets = {
   'mfs': [[], [dep_mfs_wire]],
   'nscd': [[], [dep_job]],
   'packet': [[], [dep_common]],
+  'pam_text': [['../../daemon/admit/pam_text.c'], [dep_common]],
   'port': [[], [dep_common]],
   'preamble': [[], [dep_common]],
   'programs': [[], [dep_policy]],

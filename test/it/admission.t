@@ -123,6 +123,18 @@ active_directory() {
 }
 step "SSSD admits the users of ssh from Active Directory, unless the site has a rule for MOSIX" active_directory
 
+# This stand-in for pam_sss leaves a file behind.
+local_user() {
+	lab sh n2 sh -ec 'mkdir /etc/sssd; ln -s /usr/lib/*/security/pam_exec.so /etc/sssd/pam_sss.so'
+	rule common-account '[success=done default=ignore] pam_succeed_if.so quiet user = dora'
+	rule common-account 'required /etc/sssd/pam_sss.so /usr/bin/touch /etc/sssd/asked'
+	dora 'mosix-run -n n2 true'
+	fails lab sh n2 test -e /etc/sssd/asked
+	lab sh -u alice n1 mosix-run -n n2 true
+	lab sh n2 test -e /etc/sssd/asked
+}
+step "a user whom the rules let skip SSSD does not wait for it" local_user
+
 # LeakSanitizer spins for ever under a system call filter.
 service() { # PROPERTY COMMAND
 	root "systemd-run -q --pipe --wait --collect -E ASAN_OPTIONS=detect_leaks=0 -p User=dora -p '$1' $2"

@@ -14,6 +14,7 @@ unit_tests += {
   'daemon_move_steps': [[], [dep_daemon]],
   'daemon_notices': [[], [dep_daemon]],
   'daemon_own_nfs': [[], [dep_daemon]],
+  'daemon_pam_text': [files('../../../daemon/admit/pam_text.c'), [dep_common]],
   'daemon_peer_clocks': [[], [dep_daemon]],
   'daemon_sample': [files('../../../daemon/sample/speed_benchmark.c'), [dep_daemon]],
   'daemon_samples': [[], [dep_daemon]],
