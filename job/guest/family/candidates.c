@@ -29,6 +29,7 @@
 #define CHATTY_MS 250      /* of CPU time, before many calls count as a reason to stay */
 /* Of its children's CPU time in one sample: only a steady loop proves long, not one big child. */
 #define CREDIT_MAX_MS 40
+#define NEW_PLANS_MAX 4 /* in a row, before they count as a reason to stay */
 #define ANCESTORS_MAX 64
 #define FORK_FAULTS_MS 250 /* of system time, in which a fork copies the pages that it writes */
 
@@ -43,7 +44,8 @@ static struct worker {
 	uint64_t reaped_ms, credit_ms; /* its ended children's CPU time, and what counts of that */
 	uint64_t looked_cpu_ms, posts; /* at the last look at its ties */
 	uint64_t noted_cpu_ms;         /* when note_if_chatty() last reported it */
-	unsigned int vain_looks, failures;
+	uint64_t plan_digest;          /* of the last plan */
+	unsigned int vain_looks, failures, new_plans;
 	int64_t rests_until_ms;
 	bool is_busy; /* in the present search */
 } workers[WORKERS_MAX];
@@ -138,6 +140,11 @@ static void read_words(pid_t pid, const char *name, char *ret, size_t size)
 			ret[i] = i + 1 < len ? ' ' : '\0';
 }
 
+static bool is_tree(const struct worker *w, const struct ties *t)
+{
+	return t->tree.count > 1 || w->credit_ms;
+}
+
 static bool describe(const struct worker *w, const struct ties *t, struct candidate *ret)
 {
 	if (proc_ns_pid(w->pid, &ret->inner_pid) < 0 ||
@@ -146,7 +153,7 @@ static bool describe(const struct worker *w, const struct ties *t, struct candid
 	ret->pid = w->pid;
 	ret->group = t->group;
 	ret->start = w->start;
-	ret->is_tree = t->tree.count > 1 || w->credit_ms;
+	ret->is_tree = is_tree(w, t);
 	ret->plan_digest = plan_digest(&ret->plan, t);
 	ret->digest = ret->is_tree
 			      ? ret->plan_digest
@@ -288,6 +295,24 @@ static bool is_tied_to_host(const struct search *s, struct ties *t, const struct
 	return why && err_set(&t->obstacle, true, "%s", why);
 }
 
+/*
+ * A pipe to a child that is just starting or ending looks like one to the family. A plan with it
+ * would never fit again, and its split would stop the tree for seconds in vain. So a tree's plan
+ * with further streams counts only when a second look has confirmed it.
+ */
+static bool is_plan_steady(struct worker *w, struct ties *t, const struct plan *plan)
+{
+	const uint64_t digest = plan_digest(plan, t);
+	const bool is_steady = !is_tree(w, t) || !plan->fd_count || digest == w->plan_digest;
+
+	w->plan_digest = digest;
+	w->new_plans = is_steady ? 0 : w->new_plans + 1;
+	if (w->new_plans >= NEW_PLANS_MAX)
+		err_set(&t->obstacle, 0,
+			"keeps changing the pipes that it shares; give it longer tasks");
+	return is_steady;
+}
+
 /* Returns false if @w has to stay, perhaps with t->obstacle set. */
 static bool look_at(const struct search *s, struct worker *w, struct ties *t, struct candidate *ret)
 {
@@ -319,7 +344,7 @@ static bool look_at(const struct search *s, struct worker *w, struct ties *t, st
 	    !plan_add_carried(&ret->plan, &carried))
 		return err_set(&t->obstacle, false, "%s", ret->plan.obstacle.text);
 	return !has_tied_descendant(s, t, terminal) && !is_tied_to_host(s, t, &ret->plan) &&
-	       describe(w, t, ret);
+	       is_plan_steady(w, t, &ret->plan) && describe(w, t, ret);
 }
 
 /* Looks at the first @count processes of the family. */
