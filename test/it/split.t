@@ -128,6 +128,22 @@ short_programs() {
 }
 try "a loop of short programs leaves, and runs each once" short_programs
 
+changing_pipes() {
+	gives $'keeps changing the pipes\naway' <<-'SH'
+		cat >loop <<-'LOOP'
+		until read -rd '' m </proc/mounts; [[ $m == *" / fuse"* ]]; do
+			[ -e enough ] || exec 3< <(:)
+			sh -c 'i=0; while [ $i -lt 9000 ]; do i=$((i + 1)); done'
+		done
+		echo away
+		LOOP
+		mosix-run --spread --on n2 bash -c '(. ./loop >out); :' 2>/dev/null &
+		until mosixctl explain $! 2>&1 | grep -oE 'keeps changing the pipes|has failed to move'; do sleep 0.1; done
+		: >enough; wait; cat out
+	SH
+}
+try "no split is tried with a pipe that the loop has only for a moment" changing_pipes
+
 tied_descendant() {
 	gives 'has a descendant that cannot leave' <<-'SH'
 		mosix-run --spread --on n2 bash -c '(flock . await end & until [ -e end ]; do : {1..9999}; done; wait); :' &
