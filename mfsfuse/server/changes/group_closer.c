@@ -98,28 +98,28 @@ int group_closer_start(void)
 	return first_life < 0 ? first_life : thread_start(replace_process, NULL, 0);
 }
 
-int group_closer_hold(int fan)
+bool group_closer_hold(int fan, struct group_holder *h)
 {
 	int pair[2];
 	ssize_t sent;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
-		return -1;
-	sent = unix_send_fd(pair[0], "", 1, fan, 0);
-	fd_close(pair[0]);
-	if (sent == 1)
-		return pair[1];
-	errno = (int)-sent;
-	return fd_close(pair[1]);
+		return false;
+	*h = (struct group_holder){.sender = pair[0], .socket = pair[1]};
+	sent = unix_send_fd(h->sender, "", 1, fan, 0);
+	if (sent < 0)
+		errno = (int)-sent;
+	return sent == 1;
 }
 
-void group_closer_close(int fan, int holder)
+void group_closer_close(int fan, struct group_holder h)
 {
 	fd_close(fan);
-	if (holder < 0)
+	if (h.socket < 0)
 		return;
+	fd_close(h.sender);
 	LOCK_SCOPE(&send_lock);
-	(void)unix_send_fd(ends[0], "", 1, holder, 0);
-	fd_close(holder);
+	(void)unix_send_fd(ends[0], "", 1, h.socket, 0);
+	fd_close(h.socket);
 	(void)TEMP_FAILURE_RETRY(send(ends[0], "", 1, MSG_NOSIGNAL));
 }

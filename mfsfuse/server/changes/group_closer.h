@@ -13,11 +13,21 @@
 #ifndef MOSIX_MFSFUSE_SERVER_CHANGES_GROUP_CLOSER_H
 #define MOSIX_MFSFUSE_SERVER_CHANGES_GROUP_CLOSER_H
 
+#include <stdbool.h>
+
+struct group_holder {
+	int socket;
+	/* Stays open to show that no job has sent the descriptor (ckpt/movable/outsiders.h). */
+	int sender;
+};
+
+#define GROUP_HOLDER_NONE ((struct group_holder){-1, -1})
+
 /* Call this once, before the first gate and group. Returns 0 or a negative errno. */
 int group_closer_start(void);
-/* Returns a holder for the new group @fan, or -1 with errno set. */
-int group_closer_hold(int fan);
-/* Closes both descriptors, which may be -1, without waiting. */
-void group_closer_close(int fan, int holder);
+/* Makes *@h a holder for the new group @fan. Sets errno if it fails; close @h even then. */
+bool group_closer_hold(int fan, struct group_holder *h);
+/* Closes both without waiting. They may be -1 and GROUP_HOLDER_NONE. */
+void group_closer_close(int fan, struct group_holder h);
 
 #endif

@@ -21,7 +21,8 @@
 enum group_kind { GROUP_MAIN, GROUP_SUBVOLUME, GROUP_DEVICE, GROUP_KINDS };
 
 struct change_group {
-	int fan, holder; /* see group_closer.h */
+	int fan;
+	struct group_holder holder;
 	enum group_kind kind;
 	uint64_t id; /* the fsid of a subvolume, or the device */
 	struct change_group *next;
@@ -61,8 +62,8 @@ static bool open_group(const struct change_queue *q, struct change_group *g)
 	if (!(q->flags & CHANGES_BY_PROCESS))
 		flags |= FAN_REPORT_TID;
 	g->fan = fanotify_init(flags, O_RDONLY | O_CLOEXEC);
-	g->holder = g->fan < 0 ? -1 : group_closer_hold(g->fan);
-	if (g->holder < 0)
+	g->holder = GROUP_HOLDER_NONE;
+	if (g->fan < 0 || !group_closer_hold(g->fan, &g->holder))
 		return false;
 	return q->epoll < 0 || epoll_ctl(q->epoll, EPOLL_CTL_ADD, g->fan, &event) == 0;
 }
@@ -107,7 +108,8 @@ struct change_queue *change_queue_new(unsigned int flags)
 	if (!q)
 		return NULL;
 	q->flags = flags;
-	q->main.fan = q->main.holder = -1;
+	q->main.fan = -1;
+	q->main.holder = GROUP_HOLDER_NONE;
 	q->epoll = has_groups ? epoll_create1(EPOLL_CLOEXEC) : -1;
 	if ((!has_groups || q->epoll >= 0) && open_group(q, &q->main))
 		return q;
