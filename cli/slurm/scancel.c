@@ -7,6 +7,7 @@
 #include "cli/slurm/command.h"
 #include "cli/slurm/job_list.h"
 #include "cli/slurm/values.h"
+#include "cli/slurm/wrapper.h"
 #include "common/array.h"
 
 enum { BATCH, CLUSTERS, FULL, JOBNAME, ME, NAME, NODELIST, QUIET, SIGNAL, STATE, USER };
@@ -90,6 +91,26 @@ static bool cancel_waiting(Mosix__Request q, const struct job_list *list, const 
 	return ok;
 }
 
+/* Our own job comes last, because its signal may end this process. */
+static bool signal_started(Mosix__Request *q, const struct job_list *list)
+{
+	const unsigned long long own_id = job_facts().id;
+	uint64_t own = 0;
+	bool ok = true;
+
+	for (size_t i = 0; i < list->count; i++) {
+		const struct slurm_job *j = &list->jobs[i];
+
+		if (j->state == STATE_PENDING || j->state >= STATE_COMPLETED)
+			continue;
+		if (id_of_job(j->job) == own_id)
+			own = j->job;
+		else
+			ok &= send_to(q, j->job);
+	}
+	return (!own || send_to(q, own)) && ok;
+}
+
 /* Such a job may be another user's, and go on. */
 static bool knows_all(const char *ids, const struct job_list *list)
 {
@@ -141,8 +162,6 @@ int scancel_main(int argc, char **argv)
 	/* Tasks may have started since the list was made. */
 	if (!filter.states && (q.has_grace || q.signal == SIGKILL))
 		list = job_list_load(&filter);
-	for (size_t i = 0; i < list.count; i++)
-		if (list.jobs[i].state != STATE_PENDING && list.jobs[i].state < STATE_COMPLETED)
-			ok &= send_to(&q, list.jobs[i].job);
+	ok &= signal_started(&q, &list);
 	return ok && list.is_whole ? EXIT_SUCCESS : EXIT_FAILURE;
 }

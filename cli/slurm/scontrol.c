@@ -146,6 +146,9 @@ int scontrol_main(int argc, char **argv)
 		q.has_signal = q.has_grace = q.has_requeue = q.requeue = true;
 		q.signal = SIGTERM;
 		q.grace = GRACE_SECONDS;
+		/* A job that requeues itself would take our death for a failure. */
+		if (job_facts().id)
+			(void)signal(SIGTERM, SIG_IGN);
 	} else {
 		fail("cannot do '%s'; MOSIX has show job, show hostnames, show config, and hold, "
 		     "release or requeue with an ID",

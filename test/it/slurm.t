@@ -105,6 +105,18 @@ signal_and_requeue() {
 }
 step "--signal warns a step, which requeues its job" signal_and_requeue
 
+# strace lets the signal come before the command's next step.
+own_job() {
+	local id slowly='strace -qo /dev/null -e inject=sendmsg,sendto:delay_exit=200000'
+	id=$(sbatch -o /dev/null --wrap "trap : TERM; [ \$SLURM_RESTART_COUNT ] || { $slowly scontrol requeue \$SLURM_JOB_ID; echo \$? >status; }")
+	wait_for 30 has_state "$id" 'COMPLETED|0:0'
+	shows 0 cat status
+	sbatch -J pair -w n1 --wrap "$await_go; $slowly scancel -n pair"
+	sbatch -J pair -w n2 --wrap 'touch go; sleep 1000'
+	wait_for 30 shows "" squeue -h
+}
+step "a command that ends its own job finishes its work" own_job
+
 two_nodes() {
 	assert_eq "$(slurm srun -w n1,n2 sh -c 'echo "$(hostname) $SLURM_NTASKS $0"' "it's" | sort)" $'n1 2 it\'s\nn2 2 it\'s'
 }
