@@ -261,6 +261,8 @@ static char *take_entry(const char **text, char *to, char *quote)
 	for (; *p && *p != ',' && *p != ';'; p++) {
 		if (*quote ? *p == *quote : *p == '"' || *p == '\'') {
 			*quote = (char)(*quote ? 0 : *p);
+			if (!*quote && ini_is_comment(p + 1))
+				p += strlen(p) - 1;
 		} else if (*p == '\\' && p[1] == ' ') {
 			*to++ = *++p;
 		} else if (*p == ' ' && !*quote && ini_is_comment(p + 1)) {
