@@ -98,8 +98,8 @@ static int check_after(struct mosixd *d, const Mosix__JobSpec *s, struct err *e)
 				       node_title(d, jobid_home(job)), jobid_str(job).s);
 		if (turns_outcome(d, job, s->uid) == OUTCOME_UNKNOWN)
 			return err_set(e, -ESRCH,
-				       "--after: there is no job %s; exit statuses are kept only "
-				       "for detached jobs, for a week",
+				       "--after: there is no job %s; exit statuses are kept for a "
+				       "week",
 				       jobid_str(job).s);
 	}
 	return 0;

@@ -47,6 +47,13 @@ step "a job whose output cannot be written has failed for everybody" full_disk
 bad_disk() { says 125 'cannot write to standard output' sh -c 'exec 3>/proc/$$/mem; mosix-run -n n2 echo result >&3 3>&-; exit'; }
 step "an I/O error of the output file fails the job" bad_disk
 
+# NFS reports a full quota in this way.
+bad_close() {
+	says 125 'cannot write to standard output: Disk quota' sh -c \
+		'strace -qo /dev/null -P "$PWD/out" -e inject=close:error=EDQUOT mosix-run --pipe-output -n n2 echo result >out'
+}
+step "so does an error at its close" bad_close
+
 # unconfirmed: leaves a job whose program has succeeded, and whose mosix-run has not confirmed that
 unconfirmed() {
 	needs_fail_points
@@ -103,6 +110,22 @@ waits() {
 	ends_with 0 --user alice
 }
 step "wait fails if any of its jobs has failed, or if a name matches none" waits
+
+# wait takes its jobs in turn, so it may come to one long after its end.
+attached_results() {
+	local jobs=() status
+	for status in 0 3; do
+		here rm -f go
+		here mosix-run -J "a$status" sh -c "$await_go; exit $status" </dev/null &
+		wait_for 20 here sh -c 'mosixctl ps -o job --name "$0" | tail -n +2 | grep . >number' "a$status"
+		jobs+=("$(here xargs -a number)")
+		here touch go
+		assert_status "$status" wait $!
+	done
+	ends_with 0 "${jobs[0]}"
+	ends_with 3 "${jobs[@]}"
+}
+step "wait knows how an attached job has ended" attached_results
 
 night() { here mosix-batch --detach --state state -o logs night; }
 failed_lines() {

@@ -180,7 +180,7 @@ void job_remove(struct job *j)
 		log_err("Cannot remove the record of job %s: %s", jobid_str(j->id).s, strerror(-r));
 	if (j->spec->detach && !ended_jobs_has(j->d, j->id))
 		job_store_remove(j->d, j->id);
-	if (!j->spec->detach && j->spec->queue && !j->end.returns)
+	if (!j->spec->detach && !j->spec->automatic && !j->end.returns)
 		ended_jobs_keep_status(j);
 	if (j->record.withholds_ack)
 		jobs_send_ack(j->d, j->copy.node, j->id, j->copy.gen);

@@ -469,8 +469,7 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 		PUBLISH(d, find_waiting, d, job, &owner);
 	if (owner < 0 || (who->uid && who->uid != owner)) {
 		request_fail(d, who, ESRCH,
-			     "There is no job %s. Exit statuses are kept only for detached jobs "
-			     "and those of the queue, for a week",
+			     "There is no job %s. Exit statuses are kept for a week",
 			     jobid_str(job).s);
 		return;
 	}

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Remembers for a week how detached jobs have ended, for `mosixctl ps --ended`, `mosixctl wait` and
- * the jobs that start after others. Each user's last thousand successes and last thousand failures
- * keep their whole record (job_store.h), and many more their exit status (ended/exit_statuses.h).
- * Both outlive a reboot.
+ * Remembers for a week how jobs have ended, for `mosixctl ps --ended`, `mosixctl wait` and the jobs
+ * that start after others. Of a user's detached jobs, the last thousand successes and the last
+ * thousand failures keep their whole record (job_store.h). Many more jobs, also attached ones, keep
+ * their exit status (ended/exit_statuses.h). Both outlive a reboot.
  */
 #ifndef MOSIX_DAEMON_HOME_ENDED_ENDED_JOBS_H
 #define MOSIX_DAEMON_HOME_ENDED_ENDED_JOBS_H
