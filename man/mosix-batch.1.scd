@@ -16,9 +16,9 @@ skips empty lines and lines that begin with *#*, and reads all lines before it s
 Lines may end in LF, CR LF or CR. To give a command a CR character, put it in quotes. The input may
 have 10 million lines and 1 GiB, and each line must be shorter than 128 KiB.
 
-Jobs start in the current directory, with _/dev/null_ as standard input. When a job ends,
-*mosix-batch* copies the job's standard output and standard error in one piece to its own. On a
-terminal it also shows a progress line. Otherwise it reports only the lines that fail.
+Jobs start in the current directory, with _/dev/null_ as standard input and no descriptor above 2.
+When a job ends, *mosix-batch* copies the job's standard output and standard error in one piece to
+its own. On a terminal it also shows a progress line. Otherwise it reports only the lines that fail.
 
 The lines must not depend on each other. To run a script as one job, as *sbatch* does, use
 *mosix-run -q -d bash* _FILE_. *mosix-batch* runs nothing if its input is plainly a script:

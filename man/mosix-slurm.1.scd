@@ -103,7 +103,8 @@ You see your own jobs of the queue; root sees everybody's. A parked or frozen jo
 *squeue --states* knows a job for five minutes after its end.
 
 If a node is down, the commands say that the jobs submitted there are missing. They then exit with 1 if
-the list is empty.
+the list is empty, which stops batchtools. If the node is gone for good, root can remove it with
+*mosixctl leave* _NODE_.
 
 *sacct* has no lines for steps. It lists your last 1,000 successes and 1,000 failures of each node, for a
 week. Of older jobs in that week, and of ended jobs of *srun*, only *--jobs* finds the state. An ended job

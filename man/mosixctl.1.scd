@@ -202,8 +202,8 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 	Wait for the jobs to end, even across a restart of *mosixd*. Exit with 0 if all have succeeded,
 	and otherwise with the status of the last one that has not. That is 128 plus the signal number
 	if a signal killed the job, 124 if it reached its time limit, 125 if it was lost or its result
-	is unknown, 127 if there is no such job, and 3 if no daemon runs on this node. The result of a
-	detached job, or of a job of the queue, stays available for a week.
+	is unknown, 127 if there is no such job, and 3 if no daemon runs on this node. A job's result
+	stays available for a week.
 
 	*--name* without *--waiting* also covers the jobs that *ps --ended* lists, so give each run a
 	name of its own. If no job has the name, the status is 127. The other options choose only jobs
