@@ -31,7 +31,8 @@ stopping.
 A checkpoint fails rather than use the last 256 MiB of a disk, or the last twentieth of a small one. It
 does not know your quota.
 
-The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for file locks.
+The obstacles to a move (see *mosix*(7)) also prevent a checkpoint. File locks do not, except for a
+write lease (F_SETLEASE).
 A job that runs away from its home cannot be saved to a file below _/mfs_.
 
 *mosix-spread*(7) covers the checkpoint of a family.

@@ -71,6 +71,14 @@ void descriptor_locks_get_local(const char *info, struct descriptor_locks *ret)
 		add_local_lock(p, ret);
 }
 
+bool descriptor_locks_has_write_lease(const char *info)
+{
+	struct descriptor_locks locks;
+
+	descriptor_locks_get_local(info, &locks);
+	return locks.exclusive & LOCK_KIND_LEASE;
+}
+
 bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
 			  struct descriptor_locks *ret)
 {

@@ -19,6 +19,8 @@ struct descriptor_name descriptor_name(pid_t pid, int fd);
 bool descriptor_locks_next_posix(const char **info, struct mfs_record_lock *ret);
 /* Fills @ret with the locks in this node's kernel that the fdinfo @info lists. */
 void descriptor_locks_get_local(const char *info, struct descriptor_locks *ret);
+/* Any open() of the file then sends SIGIO to the holder, which dies unless it expects that. */
+bool descriptor_locks_has_write_lease(const char *info);
 /* Returns true, and fills @ret, if the descriptor with the fdinfo @info holds a write lock. */
 bool descriptor_locks_get(struct remote_locks *remote, pid_t pid, int fd, const char *info,
 			  struct descriptor_locks *ret);

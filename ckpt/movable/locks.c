@@ -107,6 +107,8 @@ void locks_check(struct look *l, struct remote_locks *remote, struct holding *h,
 
 	if (look_wants(l, RESOURCE_WRITE_LOCK))
 		check_write_locks(l, remote, h, info);
+	if (look_wants(l, RESOURCE_WRITE_LEASE) && descriptor_locks_has_write_lease(info))
+		look_report(l, RESOURCE_WRITE_LEASE, h, NULL);
 	if (look_wants(l, RESOURCE_DIRECTORY_LOCK) && strstr(info, " FLOCK ") &&
 	    holding_stat_now(h, &st) && S_ISDIR(st.stx_mode) && is_served_here(l, look_name(h)))
 		look_report(l, RESOURCE_DIRECTORY_LOCK, h, NULL);

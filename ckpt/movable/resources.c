@@ -137,6 +137,9 @@ static const struct {
 	[RESOURCE_WRITE_LOCK] = {FOR(DELAYS, 0, 0, DELAYS),
 		"it holds a file locked for writing, {file}, {detail}{in}; try again when it "
 		"does not"},
+	[RESOURCE_WRITE_LEASE] = {FOR(0, REFUSES, 0, 0),
+		"{process} has a write lease on {file}, which saving that file would break: try "
+		"again when it has given the lease up."},
 	[RESOURCE_DIRECTORY_LOCK] = {FOR(DELAYS, 0, 0, DELAYS),
 		"it holds a lock on the directory {file}{in}; try again when it does not"},
 	[RESOURCE_ANY_LOCK] = {FOR(0, 0, VETOES, VETOES),

@@ -165,6 +165,29 @@ equal_times_beyond_limit() {
 }
 try "the old size and modification time do not vouch for a file that the checkpoint lacks" equal_times_beyond_limit
 
+# Whoever opens the file sends the job SIGIO, and that kills it.
+write_lease() { # NODE ACCESS-MODE
+	new_directory
+	here sh -c 'echo data >leased'
+	job=$(here mosix-run -d -J "$name" -n "$1" python3 -c "import fcntl, os, time
+def await_file(name):
+    while not os.path.exists(name): time.sleep(0.1)
+fd = os.open('leased', os.$2)
+fcntl.fcntl(fd, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+os.mkdir('ready')
+await_file('release')
+fcntl.fcntl(fd, fcntl.F_SETLEASE, fcntl.F_UNLCK)
+await_file('go')")
+	wait_for 60 here test -e ready
+	assert_match "$(fails here mosixctl checkpoint "$job" saved 2>&1)" 'has a write lease on .*/leased'
+	here touch release
+	save
+	run_out
+}
+try "a job with a write lease survives the attempt to save it, and is saved afterwards" write_lease n1 O_RDWR
+! campaign || try "... also if it only reads the file" write_lease n1 O_RDONLY
+! campaign || try "... and away from home" write_lease n2 O_RDWR
+
 sql() { here python3 -c 'import sqlite3, sys; print(*sqlite3.connect("db").execute(sys.argv[1]).fetchone())' "$1"; }
 # The job is saved within a transaction, which is too large for its cache.
 start_database() { # JOURNAL-MODE NODE

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "ckpt/locks/descriptor_locks.h"
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
@@ -70,8 +71,12 @@ static int add_descriptor(const struct job_copy *c, struct witness_request *m, s
 	uint64_t flags;
 	int copy;
 
-	if (!(holding_access(h) & W_OK) || !holding_stat(h, &st) || !S_ISREG(st.stx_mode) ||
-	    !(info = holding_info(h)))
+	if (!holding_stat(h, &st) || !S_ISREG(st.stx_mode) || !(info = holding_info(h)))
+		return 0;
+	/* The tracker would open the file before the search for obstacles has refused the save. */
+	if (m->kind == WITNESS_WATCH && descriptor_locks_has_write_lease(info))
+		return -EBUSY;
+	if (!(holding_access(h) & W_OK))
 		return 0;
 	f.offset = number_after(info, "pos:", 10);
 	flags = number_after(info, "flags:", 8);
