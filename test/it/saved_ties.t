@@ -134,6 +134,14 @@ server() {
 }
 try "a server that was saved at home is recovered and restored there, although home is busy" server
 
+locked_job() {
+	start "$locks" -n n2 --lock "${series[@]}"
+	recovers_on ''
+	runs_on 2
+	kill_job
+}
+try "a job with --lock is recovered on its node, whatever it locks" locked_job
+
 queued() {
 	start "$locks" -n n1
 	save_and_kill
