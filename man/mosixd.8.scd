@@ -168,8 +168,8 @@ _/run/mosix/incarnation_, _/var/lib/mosix/mfs-era_
 	Let other nodes notice that the daemon has restarted, and that this node has lost power.
 
 _/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
-	The next job number and the next move number. If one of these files is lost, write a number
-	that has not been used yet to it.
+	The next job number and the next move number. If one of these files is lost, stop *mosixd*,
+	write a number above all used ones to the file, and start *mosixd* again.
 
 _/var/lib/mosix/jobs_
 	A record of each detached job, until a week after its end.
