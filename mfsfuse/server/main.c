@@ -244,9 +244,6 @@ static int server_init(struct err *e)
 	deleg_block_signals();
 	raise_limits();
 	umask(0);
-	r = group_closer_start();
-	if (r < 0)
-		return err_sys(e, r, "cannot start mosix-closer");
 	r = credentials_init();
 	if (r < 0)
 		return err_sys(e, r, "cannot read own capabilities");
@@ -265,11 +262,15 @@ static int server_init(struct err *e)
 	r = handles_init();
 	if (r < 0)
 		return err_sys(e, r, "cannot read the served tree");
+	/* No thread may come before this: SIGTERM would end us there without a flush. */
 	r = opt.listen ? 0 : era_start();
 	if (r == 0)
 		r = closer_start();
 	if (r < 0)
 		return err_sys(e, r, "cannot start a thread");
+	r = group_closer_start();
+	if (r < 0)
+		return err_sys(e, r, "cannot start mosix-closer");
 	deleg_start();
 	local_maps_start();
 	lone_mappers_start();
