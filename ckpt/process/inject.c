@@ -41,6 +41,9 @@
 #define EVENT_STOP (PTRACE_EVENT_STOP << 8)
 #define ENTRY_TRIES 10
 #define ENTRY_NAP_MAX_USEC 150000 /* the naps add up to three times as much */
+#define FAULTS                                                                                 \
+	(SIGNAL_BIT(SIGSEGV) | SIGNAL_BIT(SIGBUS) | SIGNAL_BIT(SIGILL) | SIGNAL_BIT(SIGTRAP) | \
+	 SIGNAL_BIT(SIGFPE) | SIGNAL_BIT(SIGSYS))
 
 static int match_vdso(void *ret, const struct proc_mapping *m)
 {
@@ -155,6 +158,66 @@ bool thread_dispatches_calls(pid_t tid)
 	return config[0] != 0;
 }
 
+/* Like thread_wait(), but returns EVENT_STOP alone for each stop or continuation of the process. */
+static int await_stop(struct injection *in)
+{
+	const int stop = thread_wait(in->tid);
+
+	if (stop == SIGSTOP)
+		return thread_interrupt(in->tid, SIGSTOP) < 0 ? -ESRCH : EVENT_STOP;
+	(void)outside_trap_hold(in->tid, stop, &in->held_trap);
+	return stop >> 8 == PTRACE_EVENT_STOP ? EVENT_STOP : stop;
+}
+
+/* Runs the thread to its next stop. Interrupts it if changed code keeps it from making a call. */
+static int run_to_call(struct injection *in)
+{
+	siginfo_t si = {0};
+
+	if (ptrace(PTRACE_SYSCALL, in->tid, NULL, NULL) < 0)
+		return -errno;
+	for (useconds_t nap = 16; !si.si_pid && nap < ENTRY_NAP_MAX_USEC; nap += nap / 2) {
+		usleep(nap);
+		if (waitid(P_PID, (id_t)in->tid, &si, WSTOPPED | WNOHANG | WNOWAIT | __WALL) < 0)
+			break;
+	}
+	if (!si.si_pid)
+		(void)ptrace(PTRACE_INTERRUPT, in->tid, NULL, NULL);
+	return await_stop(in);
+}
+
+/* True if the kernel has raised a signal for the thread's last instruction, and it is pending. */
+static bool has_pending_fault(pid_t tid)
+{
+	struct __ptrace_peeksiginfo_args at = {.nr = 1};
+	uint64_t blocked;
+	siginfo_t si;
+
+	for (; ptrace(PTRACE_PEEKSIGINFO, tid, &at, &si) == 1; at.off++)
+		if (si.si_code > 0 && SIGNAL_BIT(si.si_signo) & FAULTS &&
+		    ptrace(PTRACE_GETSIGMASK, tid, sizeof(blocked), &blocked) == 0 &&
+		    !(SIGNAL_BIT(si.si_signo) & blocked))
+			return true;
+	return false;
+}
+
+/* The kernel delivers such a signal first. The thread stops again before its handler runs. */
+static int deliver_faults(struct injection *in)
+{
+	for (int i = 0; i < ENTRY_TRIES; i++) {
+		int r;
+
+		if (!has_pending_fault(in->tid))
+			return 0;
+		r = run_to_call(in);
+		if (r > 0 && r < NSIG)
+			r = thread_interrupt(in->tid, r);
+		if (r < 0)
+			return r;
+	}
+	return -ETIMEDOUT;
+}
+
 int inject_begin_at(struct injection *in, struct call_site site, pid_t tid, unsigned long options)
 {
 	struct user_regs_struct regs;
@@ -164,22 +227,23 @@ int inject_begin_at(struct injection *in, struct call_site site, pid_t tid, unsi
 	*in = (struct injection){.tid = tid, .site = site};
 	if (!site.address || thread_dispatches_calls(tid))
 		return -ENOTSUP;
-	r = get_any_regs(tid, &regs);
+	/* The job's seccomp filter must not apply to the injected calls. */
+	options |= PTRACE_O_SUSPEND_SECCOMP | PTRACE_O_TRACESYSGOOD;
+	r = ptrace(PTRACE_SETOPTIONS, tid, NULL, options) < 0 ? -errno : deliver_faults(in);
+	if (r == 0)
+		r = get_any_regs(tid, &regs);
+	if (r < 0)
+		return r;
 	memcpy(in->saved_regs, &regs, sizeof(regs));
 	in->stack_pointer = regs.rsp;
 	save_rseq(in);
-	/* The job's seccomp filter must not apply to the injected calls. */
-	options |= PTRACE_O_SUSPEND_SECCOMP | PTRACE_O_TRACESYSGOOD;
-	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, options) < 0)
-		r = -errno;
-	if (r == 0 &&
-	    ptrace(PTRACE_GETSIGMASK, tid, sizeof(in->saved_sigmask), &in->saved_sigmask) < 0)
-		r = -errno;
+	if (ptrace(PTRACE_GETSIGMASK, tid, sizeof(in->saved_sigmask), &in->saved_sigmask) < 0)
+		return -errno;
 	/*
 	 * Block all signals except SIGTRAP, which ends each step: if that is blocked, the kernel
 	 * resets the process's handler for it.
 	 */
-	return r < 0 ? r : set_signal_mask(tid, ~(UINT64_C(1) << (SIGTRAP - 1)));
+	return set_signal_mask(tid, ~SIGNAL_BIT(SIGTRAP));
 }
 
 int inject_begin_64(struct injection *in, struct call_site site, pid_t tid, unsigned long options)
@@ -193,17 +257,6 @@ int inject_begin_64(struct injection *in, struct call_site site, pid_t tid, unsi
 int inject_begin(struct injection *in, pid_t pid, pid_t tid, unsigned long options)
 {
 	return inject_begin_64(in, inject_find_site(pid), tid, options);
-}
-
-/* Like thread_wait(), but returns EVENT_STOP alone for each stop or continuation of the process. */
-static int await_stop(struct injection *in)
-{
-	const int stop = thread_wait(in->tid);
-
-	if (stop == SIGSTOP)
-		return thread_interrupt(in->tid, SIGSTOP) < 0 ? -ESRCH : EVENT_STOP;
-	(void)outside_trap_hold(in->tid, stop, &in->held_trap);
-	return stop >> 8 == PTRACE_EVENT_STOP ? EVENT_STOP : stop;
 }
 
 /*
@@ -321,23 +374,6 @@ uint64_t inject_find_room(const struct injection *in, pid_t pid, size_t len)
 			return places[i];
 	/* The thread's stack pointer leads nowhere. */
 	return proc_stat(pid, &st) == 0 && is_room(pid, st.stack, len) ? st.stack : 0;
-}
-
-/* Runs the thread to its next stop. Interrupts it if changed code keeps it from making a call. */
-static int run_to_call(struct injection *in)
-{
-	siginfo_t si = {0};
-
-	if (ptrace(PTRACE_SYSCALL, in->tid, NULL, NULL) < 0)
-		return -errno;
-	for (useconds_t nap = 16; !si.si_pid && nap < ENTRY_NAP_MAX_USEC; nap += nap / 2) {
-		usleep(nap);
-		if (waitid(P_PID, (id_t)in->tid, &si, WSTOPPED | WNOHANG | WNOWAIT | __WALL) < 0)
-			break;
-	}
-	if (!si.si_pid)
-		(void)ptrace(PTRACE_INTERRUPT, in->tid, NULL, NULL);
-	return await_stop(in);
 }
 
 /*

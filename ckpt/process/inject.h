@@ -17,6 +17,10 @@
  * - SIGCONT ends that state when it is sent. Both changes only add a stop to the thread's run.
  * - SIGTRAP must not be blocked, or the tracer's own traps would reset its handler. The tracer
  *   holds one that a process has sent, and sends it again when the thread has stopped running.
+ *
+ * A thread may be stopped between a fault or breakpoint of its own and the handler. The kernel
+ * would deliver that signal in place of the tracer's trap, even if it is blocked. So the tracer
+ * first lets the thread take it, as far as the handler's first instruction.
  */
 #ifndef MOSIX_CKPT_PROCESS_INJECT_H
 #define MOSIX_CKPT_PROCESS_INJECT_H
@@ -31,6 +35,8 @@
 #include <unistd.h>
 
 #define SYSCALL_INSN_LEN 2 /* bytes of the `syscall` instruction, 0f 05 */
+
+#define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal) - 1))
 
 #define INJECT_SWAP_MAX 3328
 

@@ -11,13 +11,13 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 
-#define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal) - 1))
 #define TASK_STOPPED 3u
 
 /* The signals of a process, or of one thread. */

@@ -110,6 +110,45 @@ static void sigtrap_during_injection_is_kept(void **state)
 	assert_int_equal(status, W_EXITCODE(SIGTRAP, 0));
 }
 
+/* A freeze can find a thread between a fault and its handler. The child forges such a signal. */
+static void inject_before_handler(int number)
+{
+	const pid_t pid = fork();
+	const uint64_t none = 0;
+	struct thread_stop t;
+	int status;
+
+	if (pid == 0) {
+		siginfo_t fault = {.si_signo = number, .si_code = SI_KERNEL};
+		sigset_t all;
+
+		(void)signal(number, _exit);
+		sigfillset(&all);
+		sigprocmask(SIG_SETMASK, &all, NULL);
+		_exit(syscall(SYS_rt_tgsigqueueinfo, getpid(), getpid(), number, &fault) ||
+		      kill(getpid(), SIGSTOP));
+	}
+	assert_int_equal(waitpid(pid, NULL, WUNTRACED), pid);
+	assert_int_equal(thread_stop(&t, pid), 0);
+	assert_int_equal(ptrace(PTRACE_SETSIGMASK, pid, sizeof(none), &none), 0);
+	ask_for_its_pid(pid);
+	assert_int_equal(thread_release(&t), 0);
+	assert_int_equal(kill(pid, SIGCONT), 0);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, W_EXITCODE(number, 0));
+}
+
+static void own_trap_reaches_its_handler(void **state)
+{
+	inject_before_handler(SIGTRAP);
+}
+
+static void own_faults_reach_their_handlers(void **state)
+{
+	inject_before_handler(SIGSEGV);
+	inject_before_handler(SIGSYS);
+}
+
 static void stopped_stays_stopped(void **state)
 {
 	struct thread_stop t;
@@ -392,6 +431,8 @@ int main(void)
 		cmocka_unit_test(sigcont_during_a_call_leaves_no_trap),
 		cmocka_unit_test(sigcont_ends_an_earlier_sigstop),
 		cmocka_unit_test(sigtrap_during_injection_is_kept),
+		cmocka_unit_test(own_trap_reaches_its_handler),
+		cmocka_unit_test(own_faults_reach_their_handlers),
 		cmocka_unit_test(stopped_stays_stopped),
 		cmocka_unit_test(ignored_trap_stays_ignored),
 		cmocka_unit_test(dispatched_calls_are_refused),
