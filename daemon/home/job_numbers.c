@@ -69,6 +69,20 @@ static int await_block(struct job_numbers *s)
 	return r;
 }
 
+bool job_numbers_are_pending(struct job_numbers *s, uint32_t count)
+{
+	const uint64_t next = s->next + count;
+
+	if (next <= s->limit)
+		return false;
+	if (!disk_task_is_idle(&s->writer))
+		return true;
+	if (await_block(s) < 0 || next <= s->limit)
+		return false;
+	reserve_block(s, next);
+	return true;
+}
+
 int job_numbers_skip(struct job_numbers *s, uint32_t count)
 {
 	const uint64_t next = s->next + count;

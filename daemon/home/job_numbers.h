@@ -24,6 +24,8 @@ struct job_numbers {
 
 /* Reads the sequence from @path. If the file is missing, the sequence starts at 1. */
 int job_numbers_open(struct job_numbers *s, const char *path, struct err *e);
+/* Returns true while the disk is still reserving @count numbers. Starts that, and never waits. */
+bool job_numbers_are_pending(struct job_numbers *s, uint32_t count);
 /* Gets the next number. Returns 0, or a negative errno if the file cannot be written in time. */
 int job_numbers_next(struct job_numbers *s, uint64_t *ret);
 /* Takes the next @count numbers at once, for the caller to derive. Returns the same. */

@@ -55,23 +55,25 @@ hung_scratch() {
 step "a job starts and another ends on a hung scratch disk" hung_scratch
 
 hung_state() {
-	local status=0
+	local block array
 	hang
 	lab sh n1 mosixctl block &
+	block=$!
 	wait_for 20 has_hung
 	serves_bob
 	lab sh n1 timeout 20 systemctl reload mosixd
-	here timeout 20 mosix-run --array 1-5000 true 2>"$test_tmp/error" || status=$?
-	assert_eq $status 125
-	assert_match "$(<"$test_tmp/error")" "job number \(see $state\)"
+	here mosix-run --name patient --array 1-5000%1 sleep 1000 &
+	array=$!
+	assert_status 124 here timeout 6 mosix-run --name impatient --array 1-5000%1 sleep 1000
 	serves_bob
 	go_on
-	wait $!
+	wait $block
+	wait $array
 	assert_match "$(lab sh n1 cat $state/controls)" block
+	assert_eq "$(here mosixctl ps --json | grep -oE '"(im)?patient"' | sort -u)" '"patient"'
 	lab sh n1 mosixctl unblock
-	here mosix-run --array 1-5000%1 sleep 1000
 }
-step "jobs start while the disk of mosixd hangs, and commands that need that disk wait or fail" hung_state
+step "jobs start while the disk of mosixd hangs, and commands that need that disk wait" hung_state
 
 disk late /srv/server
 on_exit "lab sh n1 sh -c 'systemctl kill -s CONT late-disk; sed -i /^#hung/,\\\$d /etc/mosix/mosixd.conf'"

@@ -141,11 +141,15 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 static int on_start(struct client *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
-	_cleanup_fd_ int bundle = chan_take_fd(c->conn->chan);
+	_cleanup_fd_ int bundle = -1;
 
 	m = msg_unpack(&mosix__job_start__descriptor, f->body, f->len);
 	if (!m || c->job)
 		return -EPROTO;
+	/* A connection whose frame waits does not notice its end. */
+	if (m->spec && job_awaits_number(c->d, m->spec))
+		return process_has_ended(&c->process) ? -ECONNRESET : CONN_FRAME_LATER;
+	bundle = chan_take_fd(c->conn->chan);
 	if (m->spec && m->spec->queue)
 		PUBLISH(c->d, job_submitted, c, m, &bundle);
 	else

@@ -82,12 +82,24 @@ static int check_bytes(const struct client *c, const Mosix__JobSpec *s, struct e
 		       max >> 20);
 }
 
+static uint32_t count_tasks(const Mosix__JobSpec *spec)
+{
+	const Mosix__TaskArray *a = spec->queue ? spec->queue->array : NULL;
+
+	return a ? task_ranges_count((struct task_ranges){a->ranges, a->n_ranges}) : 0;
+}
+
+/* An automatic child that gets no number runs at home. */
+bool job_awaits_number(struct mosixd *d, const Mosix__JobSpec *spec)
+{
+	return !spec->automatic &&
+	       job_numbers_are_pending(&d->jobs->job_numbers, 1 + count_tasks(spec));
+}
+
 /* This precedes placement, because a decision names its job. */
 int job_set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e)
 {
-	const Mosix__TaskArray *a = spec->queue ? spec->queue->array : NULL;
-	const uint32_t tasks =
-		a ? task_ranges_count((struct task_ranges){a->ranges, a->n_ranges}) : 0;
+	const uint32_t tasks = count_tasks(spec);
 	uint64_t seq;
 	int r;
 

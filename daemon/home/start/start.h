@@ -15,6 +15,8 @@ void job_start_split(struct mosixd *d, uint64_t root, Mosix__JobStart *m);
 int jobs_check_room(struct mosixd *d, uid_t uid, struct err *e);
 /* Checks the request of @c, and adds the caller's identity and limits to it. */
 int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e);
+/* Returns true if the request must come again, because job_set_number() would wait for the disk. */
+bool job_awaits_number(struct mosixd *d, const Mosix__JobSpec *spec);
 int job_set_number(struct mosixd *d, Mosix__JobSpec *spec, struct err *e);
 /* Makes the job of a checked and numbered request, to start on @n. -EAGAIN: a shortage. */
 int job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m, const struct node *n,
