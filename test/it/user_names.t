@@ -114,6 +114,17 @@ moved_and_restored() {
 }
 try "lookups stay right while the job moves, and after a restore" moved_and_restored
 
+helper_is_killed() {
+	lookups_start -n n2
+	for _ in 1 2 3; do
+		wait_for 20 lab sh n1 pgrep -x mosix-names
+		kill_listed n1 pgrep -x mosix-names
+		job_goes_on "$name"
+	done
+	lookups_end_well
+}
+try "and when mosix-names is killed" helper_is_killed
+
 home_is_away() {
 	lookups_start -n n2
 	on_exit 'lab sh n1 systemctl start mosixd'
