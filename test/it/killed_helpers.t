@@ -12,11 +12,11 @@ pids() { lab sh "$1" pgrep -x "$2"; }
 has_other() { pids "$1" "$2" | grep -vxF "$3"; }
 waiting='echo begun; touch runs; until [ -e go ]; do sleep 0.1; done; cat go'
 
-# finishes PID: lets the job of that mosix-run end, and checks its status and output
+# finishes PID [WORD]: lets the job of that mosix-run end, and checks its status and output
 finishes() {
 	here sh -c 'echo ended >go.new; mv go.new go'
 	wait "$1"
-	assert_eq "$(here cat out | xargs)" "begun ended"
+	assert_eq "$(here cat out | xargs)" "begun ended${2:+ $2}"
 	here rm go runs
 }
 
@@ -56,6 +56,18 @@ try "those of a job at home" of_job n1 "signals usage" -n n1
 try "the parent of its program" of_job n2 parent -n n2
 try "those of a job that is away" of_job n2 "numbers usage" -n n2
 try "that of a family" of_job n1 watcher --spread
+
+shared_output() {
+	local job
+	# mosix-run must see the caller's parent, so timeout stands above it.
+	here timeout 300 sh -c '{ mosix-run -n n2 sh -c "$0"; echo next; } >out' "$waiting" &
+	job=$!
+	wait_for 10 here test -e runs
+	wait_for 10 pids n1 mosix-output
+	kill_listed n1 pgrep -x mosix-output
+	finishes $job next
+}
+step "that of an output file that the caller shares" shared_output
 
 keeper() {
 	local job before
