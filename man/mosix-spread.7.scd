@@ -23,6 +23,9 @@ Programs still see the CPUs of one node, so tell them how many tasks to run. *mo
 that number, and *--wide* tells many programs for you. The threads of a process
 stay together.
 
+On every node, Python, R's *detectCores()*, *nproc*(1) and *getconf*(1) count the CPUs of home. Other programs and
+libraries count those of their node, so pass them the number by which you divide work.
+
 *mosixctl ps --tree* lists the children.
 Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the parent job reach the whole family. The
 options *-r*, *-G* and *-m* apply to each child.
@@ -63,19 +66,20 @@ In every process of the job, on every node, Python and R give the width as their
 *cpu_count()* of os, multiprocessing, joblib and psutil, and up to 120 for *detectCores()* and *availableCores()*.
 So a pool of that many threads is too large, and so is such a pool in each worker.
 
-*nproc*(1) and *sched_getaffinity*(2) still describe the node, so do not divide work by them. Pools of threads
+*nproc*(1) and *os.sched_getaffinity()* still describe home, as under *taskset*(1). Pools of threads
 keep the size of a node by default, but *rustc* may use cargo's idle slots for threads.
 
 The job gets no variable of these programs, so a default such as *PYTHONPATH ?=* in a makefile holds. Only a
-build or test tool gets its own, such as GOFLAGS for *go*, and passes it on to the programs that it starts.
+build or test tool gets its own, such as GOFLAGS for *go*, and passes it on to the programs that it starts. So
+*go generate*, *go run* and *go tool* get none.
 
 Only the outermost pool is wide by default. Pools of Python and R get the size of a node in a process that *multiprocessing* has
 started, below an R that has loaded *parallel*, and in a task of pytest, ctest, meson, cargo, *make -j* or
 GNU *parallel*. Other nestings multiply, such as pools below *xargs -P* or *ninja*, or builds in the tests
 of *ctest*; use *--spread* with a number for those.
 
-Python ignores *--wide* with *-E*, *-I* or *-S*, and R if R_TESTS is set. Both do so in an environment without
-the variables MOSIX_WIDE\*, and if they do not use the system's C library. Before Linux 6.8 at home, only R
+With *-E*, *-I* or *-S*, Python changes only *cpu_count()*. R ignores *--wide* if R_TESTS is set. Both ignore it
+without the variables MOSIX_WIDE\*, and if they do not use the system's C library. Before Linux 6.8 at home, only R
 obeys *--wide*, and the job has R_TESTS.
 
 # WHICH PROCESSES LEAVE

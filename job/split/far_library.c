@@ -3,7 +3,8 @@
  * mosix-far.so; see ckpt/process/far_semaphore.h. Until its process has left, it calls the C
  * library's functions, and counts the threads inside. It also replaces poll(), because a pool asks
  * whether its shared pipe has input without wanting to take any, and write(), because a lock must
- * not be released before what its thread has written. Its getenv() serves mosix-run --wide.
+ * not be released before what its thread has written. Its getenv() loads the files of
+ * cli/run/wide/.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -117,22 +118,22 @@ EXPORT char *getenv(const char *name)
 {
 	static bool has_told_r;
 	const bool is_path = strcmp(name, "PYTHONPATH") == 0;
-	const char *hooks =
-		is_path || strcmp(name, "R_TESTS") == 0 ? secure_getenv(WIDE_HOOKS) : NULL;
+	const bool has_hook =
+		is_path ? secure_getenv(WIDE_COUNT) != NULL : !strcmp(name, "R_TESTS");
 	char *own = secure_getenv(name), *answer;
 	const bool has_own = own && *own;
 
-	if (!hooks || is_path == (dlsym(RTLD_DEFAULT, "R_NilValue") != NULL))
+	if (!has_hook || is_path == (dlsym(RTLD_DEFAULT, "R_NilValue") != NULL))
 		return own;
+	if (is_path && !has_own)
+		return (char *)WIDE_HOOKS;
 	if (is_path)
-		return asprintf(&answer, "%s%s%s", hooks, has_own ? ":" : "", has_own ? own : "") <
-				       0
-			       ? own
-			       : answer;
-	if (has_own || has_told_r)
+		return asprintf(&answer, WIDE_HOOKS ":%s", own) < 0 ? own : answer;
+	/* Where R cannot find the file, it does not start. */
+	if (has_own || has_told_r || access(WIDE_R_FILE, R_OK) < 0)
 		return own;
 	has_told_r = true;
-	return asprintf(&answer, "%s" WIDE_R_FILE, hooks) < 0 ? own : answer;
+	return (char *)WIDE_R_FILE;
 }
 
 /* --------------------------------------------------------------------------- semaphores */

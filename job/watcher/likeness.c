@@ -24,13 +24,14 @@ static bool has_same_line(const char *a, const char *b, const char *label)
 	return a && b && strncmp(a, b, strcspn(a + 1, "\n") + 2) == 0;
 }
 
-static const char *find_odd_status(pid_t pid, pid_t init)
+/* Looks at the CPUs only if @minds_cpus. */
+static const char *find_odd_status(pid_t pid, pid_t init, bool minds_cpus)
 {
 	_cleanup_free_ char *its = NULL, *of_init = NULL;
 
 	if (proc_read(pid, "status", &its) < 0 || proc_read(init, "status", &of_init) < 0)
 		return "";
-	if (!has_same_line(its, of_init, "\nCpus_allowed:"))
+	if (minds_cpus && !has_same_line(its, of_init, "\nCpus_allowed:"))
 		return "is bound to certain CPUs; start it without that binding";
 	if (!has_same_line(its, of_init, "\nCapBnd:") ||
 	    number_after(its, "\nSeccomp_filters:", 10) >
@@ -87,6 +88,11 @@ bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid)
 	       proc_read(pid, "status", &status) == 0 && strstr(status, uids);
 }
 
+bool likeness_has_sandbox(pid_t pid, pid_t init, uid_t uid)
+{
+	return !likeness_has_same_rights(pid, init, uid) || find_odd_status(pid, init, false);
+}
+
 static const char *find_oddity(pid_t pid, pid_t init, uid_t uid)
 {
 	const char *status;
@@ -97,7 +103,7 @@ static const char *find_oddity(pid_t pid, pid_t init, uid_t uid)
 		return "may hold a System V semaphore with SEM_UNDO; use flock() instead";
 	if (scheduling_has_real_time(pid))
 		return "has real-time priority, which holds only at home; start it without that";
-	status = find_odd_status(pid, init);
+	status = find_odd_status(pid, init, true);
 	return status ? status : find_tight_limit(pid);
 }
 

@@ -10,6 +10,8 @@
 
 /* False if process @pid of the job of @init has changed its user, root directory or namespaces. */
 bool likeness_has_same_rights(pid_t pid, pid_t init, uid_t uid);
+/* True if it has changed any of those, its seccomp filters or its capabilities. */
+bool likeness_has_sandbox(pid_t pid, pid_t init, uid_t uid);
 /*
  * False if process @pid of the job of @init has changed its identity, root directory, namespaces,
  * seccomp filters or CPUs, may have used SEM_UNDO, or has limits in which a deputy might not start.

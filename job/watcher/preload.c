@@ -68,14 +68,13 @@ static char *environment_find(const struct environment *e, const char *prefix)
 static bool wants_library(pid_t pid)
 {
 	static const char *const pythons[] = {"python", "pypy", NULL};
-	_cleanup_(environment_done) struct environment e = {0};
+	static const char *const counters[] = {"R", "getconf", "nproc", NULL}; /* home_cpus.c */
 	char exe[PATH_MAX] = "";
 
 	if (readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) <= 0)
 		return false;
-	if (strcmp(basename(exe), "R") == 0)
-		return environment_read(&e, pid) && environment_find(&e, WIDE_HOOKS "=");
-	return word_list_has_prefix_of(pythons, basename(exe));
+	return word_list_has_prefix_of(pythons, basename(exe)) ||
+	       word_list_has(counters, basename(exe));
 }
 
 static bool suits_library(pid_t pid)
@@ -149,6 +148,23 @@ static void add_variable(pid_t pid, const char *variable)
 		(void)thread_set_regs(pid, &regs);
 }
 
+/* Such a command would pass GOFLAGS on to the user's programs, and so to their makefiles. */
+static bool runs_programs(pid_t pid)
+{
+	static const char *const commands[] = {"generate", "run", "tool", NULL};
+	_cleanup_free_ char *words = NULL;
+	size_t len;
+
+	if (file_read_at(AT_FDCWD, proc_path(pid, "cmdline").s, ENVIRONMENT_MAX, &words, &len) < 0)
+		return true;
+	for (const char *word = words, *last = ""; word < words + len; word += strlen(word) + 1) {
+		if (*last != '-' && word_list_has(commands, word))
+			return true;
+		last = word;
+	}
+	return false;
+}
+
 /* Adds the entry of WIDE_ADDED that begins with @prefix, unless the process has that variable. */
 static void add_pool_size(pid_t pid, const char *prefix)
 {
@@ -178,6 +194,8 @@ void preload_add_variables(pid_t pid)
 	char variable[PATH_MAX];
 
 	(void)proc_read(pid, "comm", &name);
+	if (name && strcmp(name, "go\n") == 0 && runs_programs(pid))
+		return;
 	for (size_t i = 0; name && i < ARRAY_SIZE(tools); i++)
 		if (strcmp(name, tools[i].name) == 0)
 			add_pool_size(pid, tools[i].prefix);

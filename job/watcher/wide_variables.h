@@ -7,8 +7,9 @@
 #ifndef MOSIX_JOB_WATCHER_WIDE_VARIABLES_H
 #define MOSIX_JOB_WATCHER_WIDE_VARIABLES_H
 
-#define WIDE_ADDED "MOSIX_WIDE_ADDED" /* our NAME=VALUE, separated by colons */
-#define WIDE_HOOKS "MOSIX_WIDE_HOOKS" /* the folder of sitecustomize.py and WIDE_R_FILE */
-#define WIDE_R_FILE "/wide.R"
+#define WIDE_ADDED "MOSIX_WIDE_ADDED"       /* our NAME=VALUE, separated by colons */
+#define WIDE_COUNT "MOSIX_WIDE_COUNT"       /* the width, which nested pools keep too */
+#define WIDE_HOOKS MOSIX_LIBEXECDIR "/wide" /* has sitecustomize.py */
+#define WIDE_R_FILE WIDE_HOOKS "/wide.R"
 
 #endif

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the sizes that pools choose under mosix-run --wide. wide_tools.t has the programs that the Debian root lacks.
-# everyday: --wide counts the usable CPUs; Python's pools of processes grow, but not its threads or nested pools
+# everyday: Python's outer pools of processes grow under --wide; a family counts the same CPUs, also on unequal nodes
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -82,12 +82,12 @@ try "each Python of the job counts the same CPUs, however it asks and whoever ha
 defaults() {
 	assert_eq "$(family <<-'SH'
 		program go <<<'echo "go has $GOFLAGS"'
-		printf '%s\n' 'export PYTHONPATH ?= src' 'GOFLAGS ?= -tags=mine' 'all: ; @echo $(GOFLAGS); go; python3 -m mine' >Makefile
+		printf '%s\n' 'export PYTHONPATH ?= src' 'GOFLAGS ?= -tags=mine' 'all: ; @echo $(GOFLAGS); go; go generate; python3 -m mine' >Makefile
 		mkdir src; echo 'import os; print(os.environ["PYTHONPATH"], os.cpu_count())' >src/mine.py
 		MOSIX_WIDE=7 mosix-run --wide python3 -c 'import os; os.system("make")'
 		diff <(mosix-run --spread env) <(mosix-run --wide env) | grep '^[<>]' | grep -v '^> MOSIX_WIDE' || true
 	SH
-	)" $'-tags=mine\ngo has -p=7\nsrc 7'
+	)" $'-tags=mine\ngo has -p=7\ngo has \nsrc 7'
 }
 try "the job has no variables of other programs, so the defaults of a makefile hold" defaults
 
@@ -126,3 +126,54 @@ own_settings() {
 	)" $'7,7,-p=7\n2,,-v\n,,'
 }
 try "the user's variables and files of settings win" own_settings
+
+without_hooks() {
+	assert_eq "$(family <<-'SH' | xargs
+		MOSIX_WIDE=7 mosix-run --wide bash -c 'for option in -I -E -S; do python3 $option -c "import os; print(os.cpu_count())"; done'
+	SH
+	)" "7 7 7"
+}
+try "a Python that loads none of our files counts the same CPUs" without_hooks
+
+cpus_of_n2() {
+	lab sh n2 sh -ec 'mkdir -p /run/systemd/system/mosixd.service.d
+		printf "[Service]\nCPUAffinity=%s\n" "$1" >/run/systemd/system/mosixd.service.d/cpus.conf
+		systemctl daemon-reload; systemctl restart mosixd' sh "$1"
+}
+n2_counts() { [ "$(here mosix-run -n n2 nproc)" = "$1" ]; }
+# Any single number is a list of one CPU.
+one_cpu_online() { lab sh n2 bash -c 'nsenter -m -t "$(pgrep -ox far)" mount -n --bind /sys/devices/system/cpu/{kernel_max,online}'; }
+
+unequal_nodes() {
+	local online
+	online=$(lab sh n1 getconf _NPROCESSORS_ONLN)
+	requires "needs two CPUs" test "$cpus" -gt 1
+	on_exit "cpus_of_n2 ''"
+	cpus_of_n2 "$(lab sh n2 python3 -c 'import os; print(min(os.sched_getaffinity(0)))')"
+	wait_for 30 n2_counts 1
+	wait_for 30 has_width $(($(here mosixctl nproc) / 2))
+	wait_for 60 one_cpu_online &
+	assert_eq "$(family <<-'SH' | xargs
+		cat >count.py <<'PY'
+		import os
+		cpus = os.sched_getaffinity(0)
+		os.sched_setaffinity(0, {max(cpus)})
+		print(len(cpus), os.cpu_count())
+		PY
+		program far <<'FAR'
+		until grep -q cpu/online /proc/mounts; do sleep 0.02; done
+		where; env -i /usr/bin/nproc; (ulimit -n 100; getconf _NPROCESSORS_ONLN); python3 count.py
+		FAR
+		mosix-run --spread --on n2 --send far bash -c 'far; exit'
+		cat >forks.py <<'PY'
+		import multiprocessing as m, os
+		def count(_):
+		    while " / fuse" not in open("/proc/mounts").read(): sum(range(1000000))
+		    return len(os.sched_getaffinity(0))
+		with m.get_context("fork").Pool(1) as pool: print(*pool.map(count, [0]))
+		PY
+		mosix-run --spread --on n2 python3 forks.py
+	SH
+	)" "away $cpus $online $cpus $online $cpus"
+}
+try "a child on a node with other CPUs counts those of home" unequal_nodes

@@ -2,7 +2,7 @@
 """Gives pools of processes the default size $MOSIX_WIDE, under mosix-run --wide.
 
 Programs divide their work by the count of CPUs, so that is $MOSIX_WIDE_COUNT in every process, on every node. Pools of
-threads and nested pools get the node's own count as their default instead.
+threads and nested pools get the count of home as their default instead.
 
 Every Python of the job loads this file, whatever its version. It changes a module only when the program imports it.
 """
@@ -30,7 +30,7 @@ def width():
 
 
 def node_cpus():
-    return node_count() or 1
+    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else 1
 
 
 def entries(name):
@@ -68,16 +68,7 @@ def around(owner, name):
 
 
 def adapt_os(module):
-    """multiprocessing and psutil take their counts from here."""
-    @around(module, "cpu_count")
-    def cpu_count(original):
-        return COUNT
-    sys.modules["posix"].cpu_count = module.cpu_count  # where pickle looks for it
-
-    @around(module, "sysconf")
-    def sysconf(original, name):
-        return COUNT if name in ("SC_NPROCESSORS_ONLN", module.sysconf_names["SC_NPROCESSORS_ONLN"]) else original(name)
-
+    """The other counts come from sysconf(), which mosix-far.so answers."""
     @around(module, "process_cpu_count")
     def process_cpu_count(original):
         return original() if has_own_cpus() else COUNT
@@ -211,7 +202,6 @@ def load_hidden_namesake():
 
 COUNT = number("MOSIX_WIDE_COUNT")
 if sys.version_info >= (3, 4) and COUNT and not has_own_count():
-    node_count = getattr(os, "process_cpu_count", os.cpu_count)
     is_wide()  # a task of a parallel tool narrows the programs that it starts
     for loaded in ADAPTERS.keys() & sys.modules.keys():
         adapt(sys.modules[loaded])

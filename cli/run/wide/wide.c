@@ -21,9 +21,7 @@
 #include "job/watcher/deputy_call.h"
 #include "job/watcher/wide_variables.h"
 
-#define HOOKS MOSIX_LIBEXECDIR "/wide"
 #define WIDTH "MOSIX_WIDE"
-#define COUNT "MOSIX_WIDE_COUNT"   /* the width too, but nested pools keep it */
 #define UNLESS "MOSIX_WIDE_UNLESS" /* task_marks, as in WIDE_ADDED */
 
 /* A process is a task of a parallel tool if it has one of these variables, with @part in it. */
@@ -169,12 +167,12 @@ static int set_variables(struct width w)
 			return -ENOMEM;
 	snprintf(count, sizeof(count), "%u", w.workers);
 	if (offer(WIDTH, "", w.workers) < 0 || setenv(WIDTH, count, false) < 0 ||
-	    setenv(COUNT, count, true) < 0)
+	    setenv(WIDE_COUNT, count, true) < 0)
 		return -ENOMEM;
 	if (kernel_is_at_least(WATCHER_KERNEL_MAJOR, WATCHER_KERNEL_MINOR, 0))
-		return setenv(WIDE_HOOKS, HOOKS, true) < 0 ? -ENOMEM : 0;
+		return 0;
 	/* Without a watcher, builds and the pools of Python cannot leave. The forks of R can. */
-	return setenv("R_TESTS", HOOKS WIDE_R_FILE, false) < 0 ? -ENOMEM : 0;
+	return setenv("R_TESTS", WIDE_R_FILE, false) < 0 ? -ENOMEM : 0;
 }
 
 int wide_prepare(const struct run_opts *o, struct err *e)

@@ -385,7 +385,7 @@ static bool restart_python(struct caller *c)
 		return false;
 	}
 	if (!copy->spec->automatic || !job_copy_carries(copy) || !preload_is_missing(pid) ||
-	    !likeness_is_ordinary(pid, copy->init, copy->spec->uid))
+	    likeness_has_sandbox(pid, copy->init, copy->spec->uid))
 		return false;
 	r = traced_call_stop(&c->thread, copy->init);
 	if (r < 0)
