@@ -85,9 +85,8 @@ int thread_stops_add(struct thread_stops *s, pid_t tid)
 
 int thread_stops_release(struct thread_stops *s)
 {
-	int r = 0, e;
+	int r = FAIL_POINT("ckpt/threads-held"), e;
 
-	FAIL_POINT("ckpt/threads-held");
 	for (size_t i = 0; i < s->count; i++) {
 		e = thread_release(&s->list[i]);
 		r = r < 0 ? r : e;

@@ -30,7 +30,7 @@ start() { # SIGNAL...: those that it catches
 	job_dir waiter
 	trap 'lab sh n1 sh -c "rm -rf /run/mosix-fail; mosixctl kill -KILL $job || true"; lab sh n2 rm -rf /run/mosix-fail
 		wait_for 10 fails job_id waiter' EXIT
-	job_start waiter -n n1 -- "sh -c '../program/waiter $(kill -l "$@" | xargs); exit \$?'"
+	job_start waiter -n n1 -- "sh -c '${launcher:-} ../program/waiter $(kill -l "$@" | xargs); exit \$?'"
 	job=$(job_id waiter)
 	wait_for 10 is_waiting
 }
@@ -139,6 +139,33 @@ for point in ckpt/seized ckpt/frozen-again $(in_campaign ckpt/threads-held ckpt/
 done
 try "a signal that misses the images of a move arrives once" arrives n1 ckpt/confirmed move USR1
 try "so does one that misses those of parking" arrives n1 ckpt/confirmed park USR1
+
+pause_fails() {
+	start USR1
+	test_number ckpt/watched-kib 1 n1
+	test_number ckpt/threads-held error n1
+	fails move 2>"$test_tmp/said"
+	assert_match "$(<"$test_tmp/said")" 'cannot resume the job cleanly after a pause'
+	send USR1
+	wait_for 10 has_said 'USR1 woken'
+	lab sh n1 rm /run/mosix-fail/ckpt.threads-held
+	job_move waiter n2
+}
+try "an error after a pause fails the move, and the job goes on" pause_fails
+
+undo_fails() {
+	launcher='env --ignore-signal=TRAP' start USR1
+	test_number ckpt/frozen-again pause n1
+	save &
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.frozen-again.reached
+	test_number ckpt/threads-held error n1
+	lab sh n1 rm /run/mosix-fail/ckpt.frozen-again
+	wait $!
+	wait_for 10 lab sh n1 grep -q 'may have stopped ignoring SIGTRAP' "$job_base/work/waiter/err"
+	send USR1
+	wait_for 10 has_said 'USR1 woken'
+}
+try "the user hears of an error after a dump, and the job goes on" undo_fails
 
 # Each signal waits for the last one's line, so that none merges with another.
 bombarded() {

@@ -210,6 +210,21 @@ static void ignored_trap_stays_ignored(void **state)
 	close(ends[1]);
 }
 
+static void half_restored_process_is_killed(void **state)
+{
+	struct thread_stop t;
+	struct injection in;
+	pid_t pid = start();
+	int status;
+
+	assert_int_equal(thread_stop(&t, pid), 0);
+	assert_int_equal(inject_begin(&in, pid, pid, PTRACE_O_EXITKILL), 0);
+	in.rseq_cs_address = in.saved_rseq_cs = 8; /* nothing is mapped there */
+	assert_int_equal(inject_end(&in), -EIO);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, SIGKILL);
+}
+
 static void dispatched_calls_are_refused(void **state)
 {
 	static char selector = SYSCALL_DISPATCH_FILTER_ALLOW;
@@ -435,6 +450,7 @@ int main(void)
 		cmocka_unit_test(own_faults_reach_their_handlers),
 		cmocka_unit_test(stopped_stays_stopped),
 		cmocka_unit_test(ignored_trap_stays_ignored),
+		cmocka_unit_test(half_restored_process_is_killed),
 		cmocka_unit_test(dispatched_calls_are_refused),
 		cmocka_unit_test(rseq_cannot_divert_a_call),
 		cmocka_unit_test(wiped_areas_are_marked),
