@@ -136,7 +136,8 @@ def options():
 
 
 def wrong_options():
-    times = "0 0:00 1: :1 1:1:1:1 1-1:1:1:1 1:1-1 -1 99999-0 1:3m 1h30 30m1h 1h1h 1h-5m 1x5m 1.5 2.0 1.500h 1e3 0x10".split()
+    times = """0 0:00 1: :1 1:1:1:1 1-1:1:1:1 1:1-1 -1 99999-0 1:3m 1h30 30m1h 1h1h 1h-5m 1x5m
+        1.5 2.0 1.500h 1e3 0x10""".split()
     sizes = "1G512M 16.000 16.000M 0.5 1,5G 1e3 0x10 inf".split()
     shared = [("--cpus 2", "need --queue"), ("--priority 0", "need --queue"), ("--after 1.1", "need --queue"),
               ("-q --cpus 0", "from 1 to"), ("-q --priority -101", "-100 to 100"), ("-q --after=", "like 1.17"),
