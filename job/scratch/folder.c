@@ -77,7 +77,9 @@ int scratch_folder_create(const char *path, uid_t uid, gid_t gid, struct err *e)
 			       " must be a folder that only root can enter or replace");
 	if (r == 0)
 		r = mkdir_p(SCRATCH_GONE, 0700); /* the job may leave no room for it */
-	if (r == 0 && (mkdir(path, 0700) < 0 || chown(path, uid, gid) < 0))
+	if (r == 0)
+		r = mkdir_p(path, 0700); /* a mosixd that awaits its upgrade has made it */
+	if (r == 0 && chown(path, uid, gid) < 0)
 		r = -errno;
 	if (r < 0)
 		return err_sys(e, r, "cannot create %s", path);

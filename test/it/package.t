@@ -242,19 +242,24 @@ removed() {
 
 removed_at_home() {
 	local status=0
-	lab sh -u alice n1 mosix-run sleep 1000 >"$test_tmp/job" 2>&1 &
+	lab sh -u alice n1 mosix-run -n n1 --scratch sleep 1000 >"$test_tmp/job" 2>&1 &
 	wait_for 10 job_id sleep
+	wait_for 10 lab sh n1 test -e /var/lib/mosix/reserve/0
 	apt n1 remove mosix
 	wait $! || status=$?
 	assert_eq $status 137
 }
 
+scratch=/var/spool/mosix/mosix-scratch
+
 purged() {
 	local n
+	lab sh n2 sh -ec "mkdir -p /srv/data $scratch/lent; touch /srv/data/kept; mount --bind /srv/data $scratch/lent"
 	for n in n1 n2; do
 		assert_match "$(apt $n purge mosix)" 'still in /etc/mosix'
 		lab sh $n sh -c 'cd /etc/mosix && ls cluster.key mosix.map'
 	done
+	lab sh n2 sh -ec "umount $scratch/lent; rm -r /srv/data/kept /var/spool/mosix"
 	assert_eq "$(left n2)" /etc/mosix
 	# The home of a checkpoint keeps its key.
 	assert_eq "$(left n1)" $'/etc/mosix\n/var/lib/mosix'
@@ -274,7 +279,7 @@ try "a checkpoint from before the upgrade is restored, and the job moves" series
 try "/mfs is there after a boot, and stays when mosixd is restarted or stopped" booted
 try "removing the package from a node moves its guest away" removed
 try "removing the package from a job's home kills the job" removed_at_home
-try "a purge keeps the map, the keys and a changed configuration" purged
+try "a purge keeps the map, the keys, a changed configuration and what is mounted in its folders" purged
 
 # ---------------------------------------------------------------- old releases
 campaign || exit 0
@@ -406,6 +411,24 @@ old_file_restored() {
 	assert_eq "$(here grep -c . again)" 20
 }
 
+old_state_made() {
+	lab sh -u alice n1 mosix-run -d -n n2 --scratch sh -c 'cd $TMPDIR; touch kept; until [ -e ~/go ]; do sleep 0.1; done; rm kept' \
+		>"$test_tmp/scratch_job"
+	wait_for 20 lab sh n2 sh -c "test -e $scratch/*/kept"
+	# apt may unpack many packages before it restarts mosixd. Some guests have been started ahead.
+	lab sh n2 sh -c 'dpkg-deb --fsys-tarfile /root/mosix.deb | tar -C / -x ./usr/libexec/mosix/mosix-guest'
+	for _ in 1 2 3 4; do lab sh -u alice n1 mosix-run -n n2 --scratch true; done
+	lab sh n2 mkdir $scratch/1-9999.1
+	lab sh n1 sh -ec 'mkdir -p /var/lib/mosix/lost-copies/7; ln -s lost /var/lib/mosix/lost-copies/7/9999'
+}
+
+scratch_has() { assert_eq "$(lab sh n2 find $scratch -mindepth 1 -maxdepth 1 ! -name gone | wc -l)" "$1" "scratch folders"; }
+old_scratch_kept() {
+	wait_for 20 scratch_has 1
+	lab sh -u alice n1 sh -c 'touch go; mosixctl wait "$0"' "$(<"$test_tmp/scratch_job")"
+	wait_for 20 scratch_has 0
+}
+
 in_new_cgroup() { # NODE
 	assert_match "$(lab sh -u alice n1 mosix-run -n "$1" cat /proc/self/cgroup </dev/null)" 0::/mosix-jobs.service/jobs/
 }
@@ -426,8 +449,11 @@ for release in "${releases[@]}"; do
 		needed "version $old saves a job with its own network in a series" series_saved --net
 		step=first_node_with_network
 	fi
+	! old_is_since 0.9.0 || needed "version $old has scratch folders and a lost copy" old_state_made
 	needed "one node is upgraded from $old while jobs and mounts are in use" $step
+	! old_is_since 0.9.0 || try "a scratch folder stays until its job ends" old_scratch_kept
 	needed "the other is upgraded, and its mosix-mfsd loses neither a lock nor a deleted file" second_node
+	! old_is_since 0.9.0 || try "the lost copy stays known" lab sh n1 test -L /run/mosix/lost-copies/7/9999
 	try "once the jobs of $old have gone, new ones run in mosix-jobs.service" new_cgroups
 	old_is_since 0.2.0 || continue
 	try "a job's record and a series of checkpoints of $old are read, and the restored job moves" series_restored
