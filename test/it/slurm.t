@@ -114,6 +114,9 @@ own_job() {
 	sbatch -J pair -w n1 --wrap "$await_go; $slowly scancel -n pair"
 	sbatch -J pair -w n2 --wrap 'touch go; sleep 1000'
 	wait_for 30 shows "" squeue -h
+	sbatch -J pair -w n2 --wrap 'sleep 1000'
+	sbatch -J pair -w n1 --wrap "until squeue -hw n2 -t R | grep .; do sleep 0.05; done; $slowly mosixctl kill --name pair"
+	wait_for 30 shows "" squeue -h
 }
 step "a command that ends its own job finishes its work" own_job
 
