@@ -124,6 +124,25 @@ spared_until() {
 	kill_job
 }
 
+later_try() {
+	new_directory
+	old=$(at n3 mosix-run -d -q -n 3 --retry 2 sh -c 'echo >>tries; until rm fail 2>/dev/null; do sleep 0.2; done; exit 1')
+	wait_for 60 at n3 test -s tries
+	wait_for 60 at n3 mosixctl checkpoint "$old" saved
+	lab net n3 cut
+	at n3 touch fail
+	wait_for 200 at n3 sh -c '[ "$(wc -l <tries)" = 2 ]'
+	wait_for 60 is_dead
+	wait_for 60 at n2 mosixctl checkpoint --verify saved
+	job=$(at n2 mosix-run -d -n 1 --restore saved --new-home)
+	lab net n3 heal
+	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
+	refused 'killed|restored it' at n3 timeout 60 mosixctl wait "$old"
+	wait_for 60 no_link_down
+	kill_job
+}
+try "the old home also ends a later try than the saved one" later_try
+
 back_during_search() {
 	replace_cut_off
 	lab kill n2

@@ -56,6 +56,8 @@ static void send_abandon(const struct job *j, uint64_t replaced, const struct no
 	request.job = replaced;
 	request.has_value = !j->spec->parent; /* a child ends with its root */
 	request.value = start_stamp(j);
+	request.has_after_ms = request.has_value;
+	request.after_ms = j->spec->first_start_usec / 1000;
 	m.uid = j->spec->uid;
 	m.request = &request;
 	(void)node_send(j->d, n->number, MOSIX__MSG_TYPE__MSG_FORWARD, &m.base);
@@ -150,13 +152,21 @@ static bool is_namesake_meant(const struct job *j, uint32_t from)
 	return false;
 }
 
+/* Each try has its own start. No other job had this number while this one was in the queue. */
+static bool is_earlier_try_meant(const struct job *j, const Mosix__Request *m)
+{
+	return j->spec->queue && m->has_after_ms && m->after_ms >= j->spec->queue->submitted_ms &&
+	       m->after_ms < j->spec->first_start_usec / 1000;
+}
+
 struct job *former_job_find_meant(struct mosixd *d, uint32_t from, const Mosix__Request *m,
 				  uint32_t uid)
 {
 	struct job *j = jobs_find(d, m->job);
 
 	if (!j || j->life.is_killed || j->spec->uid != uid || !m->has_value ||
-	    m->value != start_stamp(j) || is_namesake_meant(j, from))
+	    (m->value != start_stamp(j) && !is_earlier_try_meant(j, m)) ||
+	    is_namesake_meant(j, from))
 		return NULL;
 	return j;
 }
