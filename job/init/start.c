@@ -223,9 +223,9 @@ static void install_tether(const struct init_spec *s)
 		(struct sock_filter *)(uintptr_t)s->tether};
 	const long listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, TETHER_FLAGS, &program);
 
-	/* An automatic child would go wrong without it. */
+	/* An automatic child would go wrong without it. A low ulimit is no reason to go without. */
 	if (listener < 0
-		    ? s->automatic
+		    ? s->automatic || errno == EMFILE
 		    : unix_send_fd(init_error_fd, "", 1, (int)listener, TETHER_UNHELD_SEND) < 0)
 		init_fail(INIT_STAGE_CREDENTIALS, 1, errno);
 }
@@ -238,8 +238,6 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 		(void)tcsetpgrp(tty, getpgrp());
 	/* The OOM killer takes jobs first. Set from outside, the value could not be lowered. */
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "1000");
-	if (s->tether_size)
-		install_tether(s);
 	reset_signals(s->ignored_signals);
 	umask((mode_t)s->umask);
 	for (size_t i = 0; i < s->limit_count; i++)
@@ -251,6 +249,9 @@ static _Noreturn void exec_program(const struct init_spec *s, int tty)
 		open_output(s->output, s->keeps_output ? 0 : O_TRUNC);
 	if ((s->program_inode && !is_same_program(s)) || (s->automatic && lacks_far_library(s)))
 		init_fail(INIT_STAGE_EXEC, 0, ESTALE);
+	/* Not sooner: a held stat() may need a pull, and a job cannot move while it starts. */
+	if (s->tether_size)
+		install_tether(s);
 	if (s->closed_input)
 		close(STDIN_FILENO);
 	(void)syscall(SYS_rt_sigprocmask, SIG_SETMASK, &s->blocked_signals, NULL,
