@@ -133,6 +133,23 @@ waits_for_shim() {
 }
 try "if its shim cannot be written and its job cannot move, it waits" waits_for_shim
 
+# Code outside a file is never patched, so each of its calls is held, like those of Go.
+traced_later() {
+	local pid
+	start '-L -n n2' 'import ctypes, mmap, struct
+page = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7); page.write(bytes.fromhex("b804000000 0f05 c3"))
+stat = ctypes.CFUNCTYPE(ctypes.c_long, ctypes.c_char_p, ctypes.c_char_p)(ctypes.addressof(ctypes.c_char.from_buffer(page)))' \
+		'st = bytes(144); print(stat(b"/etc", st), *struct.unpack_from("QQ", st))'
+	pid=$(lab sh n2 pgrep -u alice -x python3)
+	lab sh n2 systemd-run -q --collect --unit tracer strace -o /dev/null -p "$pid"
+	wait_for 20 lab sh n2 grep -q '^TracerPid:.[1-9]' "/proc/$pid/status"
+	here touch go1
+	wait_for 60 grep "cannot get home's file numbers (it is traced.*it waits on n2" "$test_tmp/err"
+	lab sh n2 systemctl kill -s KILL tracer
+	ends_with 1 "$(here stat -c '0 %d %i' /etc)"
+}
+try "... as it does while a tracer keeps a call from its shim" traced_later
+
 beside() { # KIND RESULT
 	name=numbers
 	assert_eq "$(here mosix-run -n n2 ./static --beside "$1" 2>&1)" "$2"

@@ -106,9 +106,11 @@ static void ask_for_home(const struct caller *c, int error, bool is_alive)
 	c->outcome->error = is_alive ? error : 0;
 }
 
+/* Leaves the call waiting. Without a signal or a stop, TETHER_RESTART would be its result. */
 static void refuse(const struct caller *c, int error)
 {
-	ask_for_home(c, error, traced_call_end_wait(&c->thread, -TETHER_RESTART, 0));
+	ask_for_home(c, error,
+		     ioctl(c->thread.listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->call->id) == 0);
 }
 
 /* Lets the stopped thread go. After an @error, its call starts again. */

@@ -10,8 +10,8 @@
  *   thread. All calls of glibc are patched then, and a Python in a child gets mosix-far.so.
  * - A shim gets the answers to its questions, and this node's token if it has another.
  *
- * If the process can get no shim, or its shim cannot be written, the call starts again and again
- * until the job is at home. Only a process that a debugger has traced from its start goes on.
+ * If the process can get no shim, or its shim cannot be written, the call waits until that
+ * succeeds or the job is at home. Only a process that a debugger traces from its start goes on.
  *
  * A thread is traced for a moment, so this inspector does not die with the guest.
  */
@@ -30,10 +30,10 @@ struct stat_call {
 	uint64_t id;
 };
 
-/* The inspector ends the call's wait itself. If it has not, the call must start again. */
+/* If the inspector has not ended the call's wait, the call must start again or wait for home. */
 struct stat_outcome {
 	int error;       /* why the call has not got home's numbers, as a negative errno; or 0 */
-	bool needs_home; /* so it starts again; otherwise it has gone on with this node's numbers */
+	bool needs_home; /* so it has to wait; otherwise it has gone on with this node's numbers */
 	bool is_spent;   /* it still traces a thread that does not stop, so it must be stopped */
 };
 

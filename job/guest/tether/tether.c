@@ -344,7 +344,10 @@ static void on_numbered(void *arg, void *answer_of_inspector)
 		pull_for_numbers(t, outcome->error);
 	else if (outcome && outcome->error)
 		tether_note_own_numbers(t, outcome->error);
-	if (c && outcome) {
+	if (c && outcome && outcome->needs_home) {
+		DL_DELETE(t->queue.calls, c); /* so that the others get their turn */
+		DL_APPEND(t->queue.calls, c);
+	} else if (c && outcome) {
 		(void)call_queue_answer(&t->queue, c, -TETHER_RESTART, 0);
 	} else if (c && ++c->tries >= JUDGE_TRIES) {
 		if (c->what.number == SYS_set_tid_address)
