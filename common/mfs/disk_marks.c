@@ -14,6 +14,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
 
@@ -98,7 +99,7 @@ static void append(uint32_t node, struct known *k, struct disk_mark disk)
 {
 	_cleanup_fd_ int fd = -1;
 
-	if (k->count == DISK_MARKS_MAX)
+	if (k->count >= TEST_NUMBER("mfs/disk-keys", DISK_MARKS_MAX))
 		return;
 	fd = open_list(node, O_WRONLY | O_CREAT | O_APPEND);
 	if (fd < 0 || write(fd, &disk, sizeof(disk)) != sizeof(disk))

@@ -113,13 +113,25 @@ written_by_tracer() {
 }
 try "numbers, SQLite's rows and protected memory are kept if only a tracer may write read-only pages" written_by_tracer
 
-comes_home() {
+comes_home() { # FAIL-POINT VALUE PATH
 	trap 'each_node_up rm -rf /run/mosix-fail' EXIT
-	test_number ckpt.poke error n2
-	start '-n n2' pass 'st = os.stat("/etc"); print(st.st_dev, st.st_ino, " / fuse" in open("/proc/mounts").read())'
-	ends_with 1 "$(here stat -c '%d %i False' /etc)"
+	test_number "$1" "$2" n2
+	start '-n n2' pass "st = os.stat('$3'); print(st.st_dev, st.st_ino, ' / fuse' in open('/proc/mounts').read())"
+	ends_with 1 "$(here stat -c '%d %i False' "$3")"
 }
-try "a program that can get no shim comes home" comes_home
+try "a program that can get no shim comes home" comes_home ckpt.poke error /etc
+
+# A new disk can get the number, and so the key, of one that has been unmounted.
+no_key() {
+	local n
+	for n in $(seq 50); do
+		disk tmpfs "/srv/keyless$n"
+		lab sh n2 od -An -v -w8 -t u4 /run/mosix/disk-marks/1 | awk '{ print $1 }' >"$test_tmp/keyed"
+		grep -qx "$(lab sh n1 stat -c %Ld "/srv/keyless$n")" "$test_tmp/keyed" || break
+	done
+	comes_home mfs.disk-keys 0 "/srv/keyless$n"
+}
+try "... and so does one that looks at a disk for which its node has no key left" no_key
 
 waits_for_shim() {
 	trap 'each_node_up rm -rf /run/mosix-fail' EXIT

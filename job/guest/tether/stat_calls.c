@@ -12,7 +12,6 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
@@ -345,6 +344,8 @@ static int inform_shim(struct caller *c)
 	const struct held_call *call = &c->call->what;
 	const uint64_t shim = c->call->address & PAGE_MASK;
 
+	if (is_question(c) && call->args[1] == (KEY_OF_BLOCK | BLOCK_UNKNOWN))
+		return -ENOSPC;
 	return is_question(c) ? stat_shim_answer(&c->thread.shims, shim, &c->copy->view,
 						 call->number, (uint32_t)call->args[1])
 			      : stat_shim_update(&c->thread.shims, shim, &c->copy->view);
@@ -357,16 +358,13 @@ static void serve_shim(struct caller *c)
 
 	if (r == -EAGAIN)
 		return;
-	if (r < 0 && r != -ENOSPC) {
+	if (r < 0)
 		refuse(c, r);
-	} else if (is_question(c)) {
-		c->outcome->error =
-			call->args[1] == (KEY_OF_BLOCK | BLOCK_UNKNOWN) ? -ENOSPC : MIN(r, 0);
+	else if (is_question(c))
 		(void)traced_call_end_wait(&c->thread, r, 0);
-	} else {
+	else
 		(void)traced_call_end_wait(&c->thread,
 					   call->args[5] & TOKEN_ASKS ? -ESTALE : -EINTR, 0);
-	}
 }
 
 /*
