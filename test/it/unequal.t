@@ -36,6 +36,7 @@ starts() {
 	lab sh n1 env -C "$job_base/work/$name" unshare --time --monotonic 5000000 --boottime 7000000 --fork \
 		./same mosix-run -n n1 ./same
 	here ./same mosix-run -q -n n2 ./same
+	here ./same sh -c 'mosixctl wait "$(mosix-run -qd -n n2 --retry 1 -o out sh -c "./same; ! mkdir tried")" && cat out'
 	here ./same sh -c 'yes ./same | head -n 3 | mosix-batch --nodes n2,n3'
 	here ./same sh -c 'echo "all: ; @./same" >Makefile; mosix-make --nodes n2'
 	here ./same mosix-run -q --nodes 3 sh -ec 'for n in $(uniq "$MOSIX_NODE_FILE"); do mosix-rsh "$n" ./same; done'
