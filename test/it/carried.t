@@ -285,11 +285,15 @@ old_shim() {
 	gives '3 home' <<-'SH'
 		play <<-'PY' &
 		f = os.open("out", os.O_RDWR | os.O_CREAT); os.write(f, b"abc")
+		import ctypes
+		def protect(at, rights): assert ctypes.CDLL(None).mprotect(ctypes.c_void_p(at), 0x11000, rights) == 0
 		def work():
 		    with open("/proc/self/mem", "r+b", 0) as memory:
 		        for at in [int(l.split("-")[0], 16) for l in open("/proc/self/maps") if " r-xp 00000000 00:00 0 " in l]:
 		            if os.pread(memory.fileno(), 13, at) != b"MOSIX numbers": continue
+		            protect(at, 7)
 		            os.pwrite(memory.fileno(), b"\x44\x0f\xb7\x75\x06", at + 253); os.pwrite(memory.fileno(), bytes(124), at + 900)
+		            protect(at, 5)
 		    assert not os.path.getsize(f"/dev/fd/{f}"); mark("ready"); await_file("go"); print(os.path.getsize(f"/dev/fd/{f}"), where())
 		worker(work); os.wait()
 		PY

@@ -86,9 +86,11 @@ try "a program may install a seccomp filter between two moves" own_filter
 
 unknown_code() {
 	new_directory
-	job=$(here mosix-run -d -n n1 python3 -c 'import ctypes, os, time
-with open("/proc/self/mem", "wb") as memory:
-    os.pwrite(memory.fileno(), bytes(16), ctypes.cast(ctypes.CDLL(None).times, ctypes.c_void_p).value)
+	job=$(here mosix-run -d -n n1 python3 -c 'import ctypes, time
+libc = ctypes.CDLL(None)
+code = ctypes.cast(libc.times, ctypes.c_void_p).value
+def protect(rights): assert libc.mprotect(ctypes.c_void_p(code & ~4095), 16 + code % 4096, rights) == 0
+protect(7); ctypes.memset(code, 0, 16); protect(5)
 open("ready", "w").close(); time.sleep(1000)')
 	wait_for 20 here test -e ready
 	assert_match "$(here mosixctl migrate "$job" n2 2>&1)" 'A CPU clock of the job starts again at zero'

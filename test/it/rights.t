@@ -507,13 +507,14 @@ try "root opens files in /proc for a job only if they belong to the user's proce
 # Section type 11 is the table of symbols.
 forged_vdso() {
 	new_work
-	start_python 'import struct
-base = next(int(line.split("-")[0], 16) for line in open("/proc/self/maps") if "[vdso]" in line)
+	start_python 'import ctypes, struct
+base, end = next([int(n, 16) for n in line.split()[0].split("-")] for line in open("/proc/self/maps") if "[vdso]" in line)
+def protect(rights): ctypes.CDLL(None).mprotect(ctypes.c_void_p(base), end - base, rights)
 memory = os.open("/proc/self/mem", os.O_RDWR)
 def read(form, at): return struct.unpack(form, os.pread(memory, struct.calcsize(form), base + at))[0]
 section = next(at for at in range(read("Q", 40), 65536, 64) if read("I", at + 4) == 11)
 last = read("Q", section + 24) + read("Q", section + 32) - 24
-os.pwrite(memory, struct.pack("q", -4096), base + last + 8)
+protect(7); os.pwrite(memory, struct.pack("q", -4096), base + last + 8); protect(5)
 os.close(memory)' 1
 	refused 'has changed its vDSO' move n2
 	answers 1
