@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that a saved job goes on only where a move could have taken it (doc/checkpoints.md).
 # everyday: a restore, a recovery and a resume keep directory locks and shared mappings at home
-# campaign: servers, the queue, and a child of a family
+# campaign: servers, --lock, private mounts, the queue, and a child of a family
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -142,11 +142,33 @@ locked_job() {
 }
 try "a job with --lock is recovered on its node, whatever it locks" locked_job
 
+# The job with "--on all" shows when a parked job could have gone elsewhere.
+private_mount() {
+	local free
+	trap 'lab sh n1 mosixctl undrain; here fusermount3 -uz mounted' EXIT
+	start ''
+	free=$(here mosix-run -d -J free -n n1 --on all sleep 1000)
+	here sh -ec 'mkdir mounted; printf "#!/bin/sh\nexec /usr/lib/openssh/sftp-server\n" >pipe; chmod +x pipe
+		sshfs -o ssh_command=$PWD/pipe here:$PWD/data mounted >/dev/null 2>&1'
+	wait_for 30 here mosixctl park "$job"
+	wait_for 30 here mosixctl park "$free"
+	lab sh n1 mosixctl drain -W
+	here mosixctl continue "$job" "$free"
+	wait_for 60 here sh -c "mosixctl ps -o state $free | grep -E 'running|sleeping'"
+	assert_eq "$(job_field "$name" state)" parked
+	lab sh n1 mosixctl undrain
+	wait_for 60 runs_on 1
+	kill_job
+	job=$free kill_job
+}
+try "a parked job waits for its home if its user has made a private FUSE mount there" private_mount
+
 queued() {
 	start "$locks" -n n1
 	save_and_kill
 	restore -q -n n2
-	wait_for 60 is_locked
+	wait_for 60 runs_on 1
+	is_locked
 	kill_job
 }
 try "a restore that has waited in the queue goes home too" queued
