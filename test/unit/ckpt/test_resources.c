@@ -203,7 +203,7 @@ static const struct sample {
 	 {R, R, R, 0},
 	 "has a pipe to a process outside of the job (descriptor 0)"},
 	{make_named_pipe,
-	 {R | F | B, 0, 0, V},
+	 {R | F | B, 0, V, V},
 	 "/fifo only there, so balancing leaves the job at home."},
 	{make_socket_pair, {0, 0, 0, 0}, NULL},
 	{make_datagram_pair, {0, 0, 0, V}, "has a unix socket (descriptor"},
