@@ -18,21 +18,26 @@
 
 long real_sysconf(int name) __asm__("__sysconf");
 
-/* The code of the executable, or of the library that is Python. */
+/* The addresses of the executable, or of the library that is Python. */
 static uintptr_t code_start, code_bytes;
 static _Atomic long counts[_FAR_COUNT_MAX]; /* 0 or less = not known */
 
+/* An optimizer such as BOLT leaves code in several segments. They are sorted by address. */
 static int note_code(struct dl_phdr_info *object, size_t size, void *function)
 {
+	uintptr_t start = 0, end = 0;
+
 	for (const Elf64_Phdr *p = object->dlpi_phdr; p < object->dlpi_phdr + object->dlpi_phnum;
 	     p++)
-		if (p->p_type == PT_LOAD &&
-		    (uintptr_t)function - object->dlpi_addr - p->p_vaddr < p->p_memsz) {
-			code_start = object->dlpi_addr + p->p_vaddr;
-			code_bytes = p->p_memsz;
-			return 1;
+		if (p->p_type == PT_LOAD) {
+			start = end ? start : object->dlpi_addr + p->p_vaddr;
+			end = object->dlpi_addr + p->p_vaddr + p->p_memsz;
 		}
-	return 0;
+	if ((uintptr_t)function - start >= end - start)
+		return 0;
+	code_start = start;
+	code_bytes = end - start;
+	return 1;
 }
 
 /* A later dladdr() could wait for ever: a constructor may wait for a thread that counts CPUs. */

@@ -135,6 +135,22 @@ without_hooks() {
 }
 try "a Python that loads none of our files counts the same CPUs" without_hooks
 
+# BOLT lays out an optimized Python in this way.
+two_segments() {
+	assert_eq "$(family <<-'SH'
+		cat >python.c <<'C'
+		#include <stdio.h>
+		#include <unistd.h>
+		int Py_IsInitialized(void) { return 1; }
+		__attribute__((section(".hot"))) int main(void) { printf("%ld\n", sysconf(_SC_NPROCESSORS_ONLN)); }
+		C
+		cc -rdynamic -no-pie -Wl,--section-start=.hot=0x2000000 -o python python.c
+		MOSIX_WIDE=999 mosix-run --wide bash -c './python; exit'
+	SH
+	)" 999
+}
+try "so does one whose code lies in two segments" two_segments
+
 cpus_of_n2() {
 	lab sh n2 sh -ec 'mkdir -p /run/systemd/system/mosixd.service.d
 		printf "[Service]\nCPUAffinity=%s\n" "$1" >/run/systemd/system/mosixd.service.d/cpus.conf
