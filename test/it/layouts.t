@@ -108,11 +108,15 @@ is_charged_to_job() {
 	is_unchanged n2
 }
 
+# The source's worker may still track the job's writes when the user hears of the failure.
+is_unwatched() { [[ $(layout "$1") != *' uw '* ]]; }
+
 criu_dies() {
 	pause_at caught-up n3
 	kill_listed n3 pgrep -x criu
 	lab sh n3 rm /run/mosix-fail/ckpt.caught-up
 	fails wait $!
+	wait_for 10 is_unwatched n2
 	is_unchanged n2
 }
 
