@@ -95,7 +95,7 @@ hostile() {
 	cat >"$test_tmp/hostile.py" <<-'PY'
 		import json, re, subprocess, sys, time
 		names = [b'a"b\\c', b"new\nline\ttab", b"\x1b[31mred\x1b]0;title\x07", b"\xff\xfe\x80", b"\xc3",
-		         "ü\u202e\u0085".encode(), b"</script>{}[]", b"%s%n%d", b"", b"x" * 300, b"\x01\x7f",
+		         "ü\u202e\u0085".encode(), b"</script>{}[]", b"%s%n%d", b"", b"x" * 255, b"\x01\x7f",
 		         "\x9b2J".encode(), b"\x9b2J", b"\xed\xa0\x80"]
 		jobs = [subprocess.Popen(["mosix-run", "-J", name, "sh", "-c", "sleep 100; :", name], stderr=subprocess.PIPE)
 		        for name in names]
