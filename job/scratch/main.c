@@ -19,6 +19,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/log.h"
+#include "common/version.h"
 #include "job/scratch/folder.h"
 
 static bool is_unused(int marks, const char *name)
@@ -54,11 +55,12 @@ static bool enter_gone(void)
 	return tree >= 0 && fchdir(tree) == 0;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	_cleanup_fd_ int marks = open(SCRATCH_MARKS, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	_cleanup_dir_ DIR *top = NULL;
 
+	version_exit_if_asked(argc, argv);
 	if (!scratch_top_is_ours())
 		return EXIT_SUCCESS;
 	if (marks >= 0 && mkdir_p(SCRATCH_GONE, 0700) == 0 &&
