@@ -468,8 +468,7 @@ void job_wait(struct mosixd *d, const struct requester *who, uint64_t job)
 	else
 		PUBLISH(d, find_waiting, d, job, &owner);
 	if (owner < 0 || (who->uid && who->uid != owner)) {
-		request_fail(d, who, ESRCH,
-			     "There is no job %s. Exit statuses are kept for a week",
+		request_fail(d, who, ESRCH, "There is no job %s. Exit statuses are kept for a week",
 			     jobid_str(job).s);
 		return;
 	}
