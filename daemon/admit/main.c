@@ -65,6 +65,7 @@ static bool is_named(const char *word, uint32_t uid, const char *name, const Mos
 static bool is_unknown(const char *word)
 {
 	errno = 0;
+	/* cppcheck-suppress [getgrnamCalled, getpwnamCalled] ; the program has one thread */
 	if (*word == '@' ? getgrnam(word + 1) != NULL : getpwnam(word) != NULL)
 		return false;
 	return !errno || errno == ENOENT || errno == ESRCH;

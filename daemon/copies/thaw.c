@@ -140,7 +140,9 @@ int copy_thaw(const struct copy *c)
 	if (!cgroup_is_freeze_requested(group))
 		return thaw_now(c, 0);
 	t = calloc(1, sizeof(*t));
-	r = t ? start_repair(&t->child, group) : -ENOMEM;
+	if (!t)
+		return thaw_now(c, ENOMEM);
+	r = start_repair(&t->child, group);
 	if (r < 0)
 		return thaw_now(c, -r);
 	t->d = c->d;
