@@ -201,7 +201,7 @@ static bool mark_skipped(struct waiting_job *w, uint32_t position)
 	if (!a->skipped)
 		set_skipped(w, calloc(howmany(a->count, CHAR_BIT), 1));
 	if (a->skipped && position < a->count)
-		setbit(a->skipped, position);
+		a->skipped[position / CHAR_BIT] |= (uint8_t)(1u << position % CHAR_BIT);
 	return a->skipped;
 }
 
