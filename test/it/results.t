@@ -50,7 +50,7 @@ step "an I/O error of the output file fails the job" bad_disk
 # NFS reports a full quota in this way.
 bad_close() {
 	says 125 'cannot write to standard output: Disk quota' sh -c \
-		'strace -qo /dev/null -P "$PWD/out" -e inject=close:error=EDQUOT mosix-run --pipe-output -n n2 echo result >out'
+		'strace -E ASAN_OPTIONS=detect_leaks=0 -qo /dev/null -P "$PWD/out" -e inject=close:error=EDQUOT mosix-run --pipe-output -n n2 echo result >out'
 }
 step "so does an error at its close" bad_close
 

@@ -107,7 +107,7 @@ step "--signal warns a step, which requeues its job" signal_and_requeue
 
 # strace lets the signal come before the command's next step.
 own_job() {
-	local id slowly='strace -qo /dev/null -e inject=sendmsg,sendto:delay_exit=200000'
+	local id slowly='strace -E ASAN_OPTIONS=detect_leaks=0 -qo /dev/null -e inject=sendmsg,sendto:delay_exit=200000'
 	id=$(sbatch -o /dev/null --wrap "trap : TERM; [ \$SLURM_RESTART_COUNT ] || { $slowly scontrol requeue \$SLURM_JOB_ID; echo \$? >status; }")
 	wait_for 30 has_state "$id" 'COMPLETED|0:0'
 	shows 0 cat status
