@@ -434,7 +434,8 @@ int waiting_open(struct mosixd *d, void (*written)(void *d, uint64_t serial, int
 
 void waiting_close(void)
 {
-	ledger_free(steal_ptr(ledger));
+	ledger_free(ledger); /* may call append_all() */
+	ledger = NULL;
 }
 
 /* ------------------------------------------------------------------ records and requests */
