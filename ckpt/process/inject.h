@@ -100,7 +100,7 @@ static inline bool outside_trap_hold(pid_t tid, int stop, siginfo_t *held)
 {
 	siginfo_t si;
 
-	if (stop != SIGTRAP || ptrace(PTRACE_GETSIGINFO, tid, NULL, &si) < 0 || si.si_code > 0)
+	if (stop != SIGTRAP || ptrace(PTRACE_GETSIGINFO, tid, 0L, &si) < 0 || si.si_code > 0)
 		return false;
 	*held = si;
 	return true;
