@@ -347,7 +347,7 @@ bool shared_files_has_unlocked_writer(const struct proc_file *file)
 	return uses & MFS_USE_WRITE && !(uses & MFS_USE_GUESSED) && !has_record_lock(file);
 }
 
-/* Whoever has the file open for writing may map it. */
+/* Any program that has the file open for writing may have mapped it. */
 static bool may_be_mapped_elsewhere(const struct candidate *c)
 {
 	if (c->kind == SHARED_READ_MAPPING)

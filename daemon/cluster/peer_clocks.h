@@ -21,7 +21,7 @@
 /* More than the Pings that can be late together, and so few that the clocks hardly drift. */
 #define PEER_CLOCKS_PINGS 8
 
-/* What the latest Pings of one link say. It begins as zeros. */
+/* How far our clocks were ahead at the latest Pings of one link. Zero it before use. */
 struct peer_clocks {
 	struct clock_times leads[PEER_CLOCKS_PINGS];
 	size_t count; /* of all Pings */
