@@ -23,6 +23,7 @@
 #include "ckpt/process/inject.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "common/cleanup.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 #include "common/pack.h"
 
@@ -74,6 +75,12 @@ static bool relax_file_checks(Image__RegFile *f, const struct image_names *names
 {
 	bool keeps_size;
 
+	/* A family's child may have opened a plain file in place of the kernel's. */
+	if (f && f->name && f->has_size &&
+	    (path_is_within(f->name, "/proc") || path_is_within(f->name, "/sys"))) {
+		f->has_size = false;
+		return true;
+	}
 	if (!names || !f || !f->name)
 		return false;
 	keeps_size = f->has_size && f->n_build_id && names->checks_programs;

@@ -118,6 +118,17 @@ static const Mosix__MountRule *find_rule(const Mosix__MountRules *rules, const c
 	return found;
 }
 
+/* No rule concerns /proc or /sys, where a family's child may have files of home. */
+static bool is_bind(const struct mountinfo *m)
+{
+	return m->shared && !path_is_within(m->point, "/proc") && !path_is_within(m->point, "/sys");
+}
+
+static bool is_stale_away(const Mosix__MountRules *rules, const struct mountinfo *m)
+{
+	return is_bind(m) && !find_rule(rules, m->point);
+}
+
 /*
  * Returns the flags that the job's mount @m should have. The bind of an expired automount stays as
  * it is, because a lookup of its point would start the automounter again.
@@ -126,7 +137,7 @@ static uint64_t wanted_flags(const Mosix__MountRules *rules, const struct mounti
 {
 	const Mosix__MountRule *rule = m->shared ? find_rule(rules, m->point) : NULL;
 
-	if (!m->shared || (rule && rule->automounter))
+	if (!is_bind(m) || (rule && rule->automounter))
 		return flags_of_mount(m);
 	return rule ? flags_of_rule(rule) : 0;
 }
@@ -153,7 +164,7 @@ unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
 		found |= needs_bind(rules, job, rules->list[i]) ? LATER_MOUNTS_UNBOUND : 0;
 	for (const struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
 		found |= wanted_flags(rules, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
-		found |= m->shared && !find_rule(rules, m->point) ? LATER_MOUNTS_STALE : 0;
+		found |= is_stale_away(rules, m) ? LATER_MOUNTS_STALE : 0;
 	}
 	return found;
 }
@@ -367,7 +378,7 @@ static int update_away(struct update *u)
 		const struct mountinfo *m = &u->of_job.lines[i];
 
 		adjust_flags(u, m);
-		if (m->shared && !find_rule(u->rules, m->point))
+		if (is_stale_away(u->rules, m))
 			remove_mount(u, m);
 	}
 	return r;

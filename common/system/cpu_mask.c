@@ -47,6 +47,11 @@ bool cpu_mask_covers(const struct cpu_mask *m, const struct cpu_mask *part)
 	return true;
 }
 
+bool cpu_mask_is_equal(const struct cpu_mask *a, const struct cpu_mask *b)
+{
+	return memcmp(a->bytes, b->bytes, sizeof(a->bytes)) == 0;
+}
+
 struct cpu_mask cpu_mask_and(const struct cpu_mask *a, const struct cpu_mask *b)
 {
 	struct cpu_mask both = *a;
@@ -119,7 +124,7 @@ bool cpu_mask_get_taskset(struct cpu_mask *ret)
 
 /* ------------------------------------------------------------------ topology */
 
-static struct cpu_mask read_list(const char *dir, const char *name)
+struct cpu_mask cpu_mask_read(const char *dir, const char *name)
 {
 	char text[LIST_MAX];
 
@@ -128,7 +133,7 @@ static struct cpu_mask read_list(const char *dir, const char *name)
 
 void cpu_topology_read(struct cpu_topology *ret, const char *dir, const struct cpu_mask *cpus)
 {
-	const struct cpu_mask nodes = read_list(dir, "node/online");
+	const struct cpu_mask nodes = cpu_mask_read(dir, "node/online");
 	char name[64];
 
 	*ret = (struct cpu_topology){.cpus = *cpus};
@@ -136,14 +141,14 @@ void cpu_topology_read(struct cpu_topology *ret, const char *dir, const struct c
 		struct cpu_mask threads;
 
 		snprintf(name, sizeof(name), "cpu/cpu%u/topology/thread_siblings_list", cpu);
-		threads = read_list(dir, name);
+		threads = cpu_mask_read(dir, name);
 		ret->core[cpu] = (uint16_t)MIN(cpu_mask_next(&threads, 0), cpu);
 	}
 	CPU_MASK_EACH (node, &nodes) {
 		struct cpu_mask members;
 
 		snprintf(name, sizeof(name), "node/node%u/cpulist", node);
-		members = read_list(dir, name);
+		members = cpu_mask_read(dir, name);
 		CPU_MASK_EACH (cpu, &members)
 			ret->node[cpu] = (uint16_t)cpu_mask_next(&members, 0);
 	}

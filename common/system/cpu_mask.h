@@ -37,11 +37,14 @@ unsigned int cpu_mask_count(const struct cpu_mask *m);
 size_t cpu_mask_size(const struct cpu_mask *m);
 /* True if @m has all CPUs of @part. */
 bool cpu_mask_covers(const struct cpu_mask *m, const struct cpu_mask *part);
+bool cpu_mask_is_equal(const struct cpu_mask *a, const struct cpu_mask *b);
 struct cpu_mask cpu_mask_and(const struct cpu_mask *a, const struct cpu_mask *b);
 /* Ignores CPUs from CPU_MASK_BITS on. */
 struct cpu_mask cpu_mask_from_bytes(const uint8_t *bytes, size_t len);
 /* Parses a list of the kernel, such as "0-3,8", up to the first character that does not fit. */
 struct cpu_mask cpu_mask_from_list(const char *text);
+/* Reads such a list from a file. The set is empty if that fails. */
+struct cpu_mask cpu_mask_read(const char *dir, const char *name);
 
 /* Get and set the affinity of a thread; 0 is the caller. They return 0 or a negative errno. */
 int cpu_mask_get(pid_t tid, struct cpu_mask *ret);

@@ -38,6 +38,7 @@
 #include "job/container/job_spec.h"
 #include "job/container/memory_use.h"
 #include "job/container/shm_delivery.h"
+#include "job/cpus/home_cpus.h"
 #include "job/guest/carried/deputy_fds.h"
 #include "job/guest/carried/travel.h"
 #include "job/guest/children.h"
@@ -294,8 +295,10 @@ static int prepare_container(void *arg, pid_t init, struct err *e)
 	struct guest *g = arg;
 	int r = mount_watch_prepare(g->mounts, init, e);
 
-	if (r < 0 || !job_copy_is_at_home(&g->copy))
+	if (r < 0)
 		return r;
+	if (!job_copy_is_at_home(&g->copy))
+		return home_cpus_cover_files(g->copy.spec, init, e);
 	r = splitter_start(&g->copy, g->daemon, streams_stdio(g->streams), e);
 	return r < 0 ? r : watcher_process_start(&g->copy, init, e);
 }
@@ -378,7 +381,9 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		if ((r = relayed_files_replace(g->relayed, &child[i], e)) < 0)
 			return r;
 	child[INIT_BUNDLE_FD] = carried < 0 ? bundle : carried;
-	s.ready = copy_container_init();
+	/* A waiting mosix-init has no /proc yet, in which files could be covered. */
+	if (s.at_home || !home_cpus_differ_in_files(g->copy.spec))
+		s.ready = copy_container_init();
 	s.tty = streams_stdio(g->streams)->slave_path;
 	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);
 	for (int i = 0; i < LINK_STREAM_END; i++)

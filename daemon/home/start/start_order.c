@@ -34,6 +34,7 @@
 #include "daemon/home/start/spec.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/sealed_trees.h"
+#include "job/cpus/home_cpus.h"
 #include "policy/balance/balance.h"
 #include "policy/reconcile.h"
 
@@ -265,6 +266,7 @@ static int send_start(struct job *j)
 	m.gen = j->copy.gen;
 	m.spec = j->spec;
 	sealed_trees_update(j->d, m.spec);
+	home_cpus_describe(m.spec);
 	m.placed = j->placement.by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->placement.claimed_load;
 	m.has_deputy = j->copy.node == j->d->config.self;

@@ -33,6 +33,7 @@ struct verdict {
 		VERDICT_FLUSH,   /* it is sorted when the deputy has what the job has sent before */
 	} kind,
 		fallback;    /* the second replaces a pull that home declines */
+	int result;          /* of VERDICT_DONE; it may be a negative errno */
 	bool is_datagram;    /* a sendto() with an IP or unix address */
 	bool reaches_nobody; /* a socket call for the kernel, or for no socket outside the job */
 	bool dials_out;      /* a connect() to another machine */

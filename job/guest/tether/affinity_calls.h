@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Makes sched_getaffinity() and sched_setaffinity() for a child on a node with other CPUs than home
+ * (job/cpus/home_cpus.h). The job's nth CPU at home stands for its nth CPU here, and the whole
+ * set for the whole set. The kernel keeps the only state. A thread that asks for a set which could
+ * not be read back in this way needs its home.
+ */
+#ifndef MOSIX_JOB_GUEST_TETHER_AFFINITY_CALLS_H
+#define MOSIX_JOB_GUEST_TETHER_AFFINITY_CALLS_H
+
+#include "common/system/held_call.h"
+#include "job/guest/job_copy.h"
+
+/* Returns false if the call needs home. Else *@ret is its result, which may be a negative errno. */
+bool affinity_call_make(const struct job_copy *c, const struct held_call *call, int *ret);
+
+#endif
