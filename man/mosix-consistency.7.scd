@@ -152,7 +152,7 @@ another node have it open for writing, and nobody locks it, all those jobs come 
 do when a program at home maps the file, if home has Linux 6.14 and ext4, XFS or btrfs. If one cannot
 come, *mmap*(2) fails with "No such device", or at home with "Device or resource busy", and
 *mosix-run* says why. Two jobs that already share the file on another node cannot. MAPPINGS in *mosix-mfs*(8) covers other homes, programs that are no jobs,
-32-bit programs, and jobs with *--no-tether*.
+and jobs with *--no-tether*.
 
 A mapping does not at once show what other nodes write with *write*(2), and a store that leaves
 such an old byte as it is does not reach them. *fstat*(2) or a lock refreshes it. *mosix-run* warns if a job
@@ -168,7 +168,7 @@ processes.
 Many programs know an open file by its device and inode numbers. Under others, SQLite refuses to write
 or loses committed rows, and gfortran's second OPEN overwrites the earlier records. A job keeps the
 numbers of its home's files, so it moves with its open databases. The rest of this section concerns
-the exceptions: files in the job's own _/dev/shm_ or in _same_trees_, 32-bit programs, jobs with
+the exceptions: files in the job's own _/dev/shm_ or in _same_trees_, jobs with
 *--no-tether*, and jobs or nodes of a release before 0.7.0.
 
 While such a job has a file open for reading and writing, balancing and *--spread* leave it where it

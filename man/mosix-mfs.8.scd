@@ -71,7 +71,7 @@ _/proc/PID/fdinfo_ on a client do not show these locks; on the server they appea
 
 # MAPPINGS
 
-This section applies to programs that are no jobs, to 32-bit programs, to jobs with *--no-tether*,
+This section applies to programs that are no jobs, to jobs with *--no-tether*,
 and to a job's files on other nodes than its home. *mosix-consistency*(7) describes the rest.
 
 If no client locks a file, only one of the nodes that write to it can map it. If a program opens

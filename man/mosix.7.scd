@@ -186,12 +186,12 @@ also to the log.
 |  Compares device or inode numbers of files that are not its home's
 :  A move changes them in the job's own _/dev_, _/dev/shm_ and _/proc_, in _same_trees_, and for
    pipes and sockets. Away, _/proc/self/maps_ and _mountinfo_ show the node's numbers for all files.
-|  Compares them in a 32-bit program, under *strace*(1) or *gdb*(1), or with *--no-tether*
-:  Away, it sees the node's numbers: *mosix-run* warns of a tracer. All of home's disks are then one
+|  Compares them with *--no-tether*
+:  Away, it sees the node's numbers. All of home's disks are then one
    device, except that _/usr_, _/etc_ and _/opt_ may share a second. Inode numbers have 64 bits, which
    JavaScript and *awk*(1) round. A move changes both, so balancing leaves a job that has a file open
    for update, and other moves warn. Use *-h*.
-|  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*), with *--no-tether* or as a 32-bit program
+|  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*), with *--no-tether*
 :  If *mosix-run* finds such an option in its command, it keeps the job at home, or warns if you
    have named other nodes. If the program runs away from home, as from a script, it fails with
    "Invalid cross-device link" at each mount that it should skip, and it skips _/usr_, _/etc_ and _/opt_.
@@ -241,8 +241,6 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
    a program at home or another job of the user has the same key or name; it compares the job's first
    eight about once a second. It also warns if the job leaves an object with a key. Use *-h*, and
    *--home-shm* for named semaphores.
-|  Is a 32-bit program
-:  None of its calls brings the job home.
 |  Asks a name server on loopback
 :  Away, the node's own name server answers, if it has one.
 |  Sends UDP to home's localhost by *sendmsg*(2) without *connect*(2)
@@ -356,8 +354,13 @@ WHAT A JOB SEES lists further calls that fail.
 :  These are _sealed trees_ if the job's user can change nothing there. They are separate mounts, so
    the call fails with EXDEV instead of EACCES or EPERM.
    *sealed_trees* in *mosixd.conf*(5) turns this off.
-|  Calls *stat*(2) in a 32-bit program without large file support
-:  Away, inode numbers have 64 bits, so it fails with EOVERFLOW.
+|  Runs a 32-bit program
+:  The job comes home, and stays while the program runs. If the job cannot come, the program is
+   killed, and *mosix-run* says why. With *--no-tether* it runs on any node, but *stat*(2) then
+   fails with EOVERFLOW unless it has large file support.
+|  Traces a program, as *strace*(1) and *gdb*(1) do
+:  The job comes home first. If it cannot, *stat*(2) fails with EPERM in the traced program, and
+   *mosix-run* says why. A debugger that leaves addresses random may need *-h*.
 |  Has files open when *mosix-mfs*(8) crashes or hangs
 :  They fail with ENOTCONN on some kernels (_doc/manual/versions.md_).
 

@@ -322,7 +322,7 @@ the job's later output, signals, locks, other changes of files, *fsync*(2), conn
 its exit status. So whoever hears from the job finds its files.
 
 A message can overtake the files if the job sends it with *sendmsg*(2) on an unconnected socket,
-through a socket of a 32-bit program, or through a FIFO to another job on its node. Call *fsync*(2)
+or through a FIFO to another job on its node. Call *fsync*(2)
 first in such a program.
 
 If home cannot create, write or remove such a file, the job is killed. Nothing that it did afterwards takes

@@ -78,11 +78,6 @@ bool stat_shim_serves(int call)
 	       call == SYS_getdents;
 }
 
-bool stat_shim_suits(pid_t pid)
-{
-	return !inject_find_site(pid).is_32bit;
-}
-
 bool stat_view_is_translated(const struct stat_view *v)
 {
 	return v->token && v->token != TOKEN_OF_HOME;

@@ -49,8 +49,6 @@ bool stat_shim_serves(int call);
 bool stat_view_is_translated(const struct stat_view *v);
 /* True if that is because the copy is away from home. It must then not run without shims. */
 bool stat_view_is_away(const struct stat_view *v);
-/* False for a 32-bit process, whose calls the tether does not hold. */
-bool stat_shim_suits(pid_t pid);
 /* Turns the kernel's numbers of a file into those that such a process gets. */
 void stat_view_translate(const struct stat_view *v, dev_t *dev, uint64_t *inode, uint32_t block);
 

@@ -8,7 +8,6 @@
 #include <errno.h>
 
 #include "ckpt/files/shared_files.h"
-#include "ckpt/files/stat_shim.h"
 #include "ckpt/movable/descriptors.h"
 #include "ckpt/movable/ends.h"
 #include "ckpt/movable/files.h"
@@ -37,8 +36,7 @@ static int report_if_renumbered(void *look, const struct numbered_file *file)
 {
 	struct look *l = look;
 
-	if (l->job->keeps_numbers && look_is_of_home(l, file->name) &&
-	    stat_shim_suits(file->holding->pid))
+	if (l->job->keeps_numbers && look_is_of_home(l, file->name))
 		return 0;
 	l->result->has_updated_file |= file->kind == NUMBERED_UPDATED;
 	if (!l->job->may_renumber)

@@ -22,7 +22,7 @@
 struct movable_job {
 	enum purpose purpose;
 	bool may_renumber;  /* its user accepts other device and inode numbers */
-	bool keeps_numbers; /* those of home's files stay the same for its 64-bit processes */
+	bool keeps_numbers; /* those of home's files stay the same */
 	dev_t terminal;     /* the device that may leave in a split, or 0 */
 
 	pid_t init; /* its pid 1, as this node sees it */

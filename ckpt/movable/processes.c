@@ -145,6 +145,8 @@ static int check_status(struct look *l, pid_t pid)
 		return 1;
 	check_namespaces(l, pid);
 	check_personality(l, pid);
+	if (l->job->is_at_home && l->job->keeps_numbers && inject_find_site(pid).is_32bit)
+		look_report_process(l, RESOURCE_32BIT, pid, NULL);
 	check_timers(l, pid);
 	if (tasks_each_thread_of(pid, has_pending_trap, NULL) > 0)
 		look_report_process(l, RESOURCE_PENDING_TRAP, pid, NULL);

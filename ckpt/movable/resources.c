@@ -75,6 +75,10 @@ static const struct {
 		"move."},
 	[RESOURCE_PERSONALITY] = {ALWAYS(REFUSES),
 		"{process} runs under linux32 or setarch: start it without that command."},
+	/* After a restore on another node, its next call brings the job home. */
+	[RESOURCE_32BIT] = {FOR(REFUSES, 0, 0, REFUSES),
+		"{process} is a 32-bit program, which would see other device and inode numbers "
+		"away from home: end it, or start the job with mosix-run --no-tether."},
 	[RESOURCE_ORPHAN_TIMER] = {ALWAYS(REFUSES),
 		"{process} has a timer that signals a thread which has ended: this cannot move."},
 	[RESOURCE_PENDING_TRAP] = {ALWAYS(REFUSES),

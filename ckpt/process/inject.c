@@ -324,7 +324,7 @@ static int inject_close(struct injection *in, pid_t pid, long number)
 {
 	_cleanup_fd_ int kept = -1;
 
-	(void)inject_call(in, SYS_close, number, 0, 0, 0);
+	(void)inject_call(in, in->site.is_32bit ? I386_CLOSE : SYS_close, number, 0, 0, 0);
 	kept = tasks_copy_fd(pid, (int)number);
 	return kept == -EBADF ? 0 : -EBUSY;
 }

@@ -29,7 +29,6 @@
 #include "common/system/proc.h"
 
 #define I386_EXIT 1
-#define I386_CLOSE 6
 #define I386_CLONE 120
 #define I386_ARCH_PRCTL 384
 #define LANDLOCK_CREATE_RULESET 444 /* these two are the same on i386 */

@@ -16,6 +16,7 @@
 #include "ckpt/kept/plan.h"
 #include "ckpt/movable/numbered_files.h"
 #include "ckpt/process/file_reader.h"
+#include "ckpt/process/inject.h"
 #include "ckpt/worker/destination.h"
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
@@ -53,9 +54,12 @@ struct stat_view stat_view_of_message(const Worker__StatView *m)
 static void translate(const Worker__StatView *m, pid_t pid, dev_t *dev, uint64_t *inode,
 		      uint32_t block)
 {
-	const struct stat_view view = stat_view_of_message(m);
+	struct stat_view view = stat_view_of_message(m);
 
-	if (view.token && stat_shim_suits(pid))
+	/* A 32-bit process runs only at home, and has no shim there. */
+	if (view.alias_count && inject_find_site(pid).is_32bit)
+		view.alias_count = 0;
+	if (view.token)
 		stat_view_translate(&view, dev, inode, block);
 }
 

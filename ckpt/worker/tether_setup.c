@@ -28,6 +28,8 @@
 #include "common/fd.h"
 #include "common/system/proc.h"
 
+#define I386_SECCOMP 354
+
 struct setup {
 	struct destination *d;
 	struct stat_view view;
@@ -56,6 +58,7 @@ static int inject_filter(const struct setup *s, pid_t pid, pid_t tid, long flags
 	const ProtobufCBinaryData *program = &s->d->cmd->tether;
 	struct argument a = {.head.len = (unsigned short)(program->len / sizeof(*a.program))};
 	const size_t len = offsetof(struct argument, program) + program->len;
+	const long call = s->site.is_32bit ? I386_SECCOMP : SYS_seccomp;
 	struct injection in;
 	uint64_t at;
 	int r = 0, e;
@@ -63,15 +66,17 @@ static int inject_filter(const struct setup *s, pid_t pid, pid_t tid, long flags
 	memcpy(a.program, program->data, program->len);
 	*ret = FAIL_POINT("ckpt/tether");
 	if (*ret == 0)
-		*ret = inject_begin_64(&in, s->site, tid, PTRACE_O_EXITKILL);
+		*ret = inject_begin_at(&in, s->site, tid, PTRACE_O_EXITKILL);
 	if (*ret < 0)
 		return 0;
 	at = inject_find_room(&in, pid, len);
 	a.head.filter = (void *)(uintptr_t)(at + offsetof(struct argument, program));
+	if (s->site.is_32bit) /* its pointer follows the length after four bytes */
+		memcpy((char *)&a.head + sizeof(uint32_t), &a.head.filter, sizeof(uint32_t));
 	*ret = -EFAULT;
 	if (at && inject_swap(pid, at, &a, len) == 0) {
 		*ret = inject_take_fd(&in, pid,
-				      inject_call(&in, SYS_seccomp, SECCOMP_SET_MODE_FILTER,
+				      inject_call(&in, call, SECCOMP_SET_MODE_FILTER,
 						  flags | (long)TETHER_FLAGS, (long)at, 0));
 		r = inject_swap(pid, at, &a, len);
 	}
@@ -83,8 +88,9 @@ static int hand_over(struct setup *s, int listener)
 {
 	if (listener >= 0)
 		return worker_tell_listener(s->d->w, listener);
-	/* The tether does not cover 32-bit programs, and strict mode allows none of its calls. */
-	if (s->d->cmd->needs_tether || (listener != -ENOTSUP && listener != -EINVAL))
+	/* A process without a vDSO can get no tether, and one in strict mode needs none. */
+	if (s->d->cmd->needs_tether ||
+	    (listener == -ENOTSUP ? stat_view_is_away(&s->view) : listener != -EINVAL))
 		s->untethered = listener;
 	return 0;
 }
@@ -129,7 +135,7 @@ static int set_up_stat_shim(const struct setup *s, pid_t pid)
 
 	if (s->d->checkpoint)
 		stat_shim_reset(pid);
-	r = s->view.token ? stat_shim_add(pid, s->site, &s->view) : 0;
+	r = s->view.token && !s->site.is_32bit ? stat_shim_add(pid, s->site, &s->view) : 0;
 	if (r <= 0 || !stat_view_is_away(&s->view))
 		return MIN(r, 0);
 	return err_sys(&s->d->err, -r,

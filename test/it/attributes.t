@@ -87,10 +87,10 @@ survives_trap() { # ID
 	wait_for 10 job_more_lines trap "$lines"
 }
 is_running() { [ "$(job_field "$1" state)" = running ]; }
-ignored_trap() { # COMMAND: prints a line at once and for each SIGUSR1
+ignored_trap() { # COMMAND [OPTION]: prints a line at once and for each SIGUSR1
 	local id
 	needs_fail_points
-	job_start trap -n n1 -- "env --ignore-signal=TRAP $1"
+	job_start trap -n n1 "${@:2}" -- "env --ignore-signal=TRAP $1"
 	wait_for 20 job_more_lines trap 0
 	id=$(job_id trap)
 	job_move trap n2
@@ -127,7 +127,7 @@ trap_with_32_bits() {
 	job_dir trap
 	lab push n1 "$test_dir/../payload/rseq32.S" "$job_base/work/trap/job.S"
 	lab sh -u "$job_user" n1 gcc -m32 -nostdlib -static -z noexecstack -o work/trap/job work/trap/job.S
-	ignored_trap ./job
+	ignored_trap ./job --no-tether
 }
 try "a job still ignores SIGTRAP after moves, a failed move, a checkpoint and a restore" trap_with_threads
 ! campaign || try "so does a 32-bit program" trap_with_32_bits

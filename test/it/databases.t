@@ -298,14 +298,6 @@ cannot_leave() { # FAIL-POINT
 try "a job does not move to a node that gives it no tether" cannot_leave ckpt.tether
 try "... or no shim" cannot_leave ckpt.poke
 
-beside_traced() {
-	start '-n n2' 'os.system("strace -o /dev/null stat / >/dev/null")' "$connect; $create" "$finish"
-	go_on 1
-	refused "$reason" mosixctl migrate "$job" n1
-	ends_with 2 7
-}
-try "a database stays on its node once a process of the job has seen that node's numbers" beside_traced
-
 parked_by_older() {
 	trap no_fail_points EXIT
 	test_number node/notes-numbers 0 n1

@@ -88,19 +88,6 @@ in_batch_and_make() {
 }
 try "the commands of mosix-batch and mosix-make have a tether, and spare it without an error" in_batch_and_make
 
-# It opens tree/disk as a walk does, and exits with the error.
-without_shim() {
-	prepare 'mkdir copy; cd copy; cat >find.S <<-END
-		.globl _start
-		_start: mov \$5, %eax; mov \$name, %ebx; mov \$0x10800, %ecx; int \$0x80
-		neg %eax; mov %eax, %ebx; mov \$1, %eax; int \$0x80
-		name: .asciz "../tree/disk"
-	END
-	gcc -m32 -nostdlib -static -z noexecstack -o find find.S; ./find -xdev'
-	assert_status 18 lab sh -u alice n1 mosix-run -n n2 sh script
-}
-try "a 32-bit program has no shim in spite of a tether, and fails at the disk" without_shim
-
 from_the_top() {
 	lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 	prepare 'find / -xdev -maxdepth 1'

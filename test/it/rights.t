@@ -582,7 +582,7 @@ rseq_32bit() {
 	new_work
 	lab push n1 "$test_dir/../payload/rseq32.S" "$work/job.S"
 	as_root "cd $work; gcc -m32 -nostdlib -static -z noexecstack -o job job.S"
-	start ./job
+	start "--no-tether ./job"
 	travels ready
 	end_job
 }

@@ -279,8 +279,8 @@ static void serve_entries(struct carried *c, enum flow_pace pace)
 			ev_io_stop(event_loop, &e->io);
 		if (e->public.flow.has_lost_extras)
 			fail(c,
-			     "a 32-bit program has passed a descriptor to its home; mosix-run -h "
-			     "keeps a job at home");
+			     "a process has passed a descriptor to its home; mosix-run -h keeps a "
+			     "job at home");
 		if (!is_open)
 			drop(c, e);
 	}

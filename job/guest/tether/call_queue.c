@@ -17,7 +17,7 @@
 
 #define CALLS_MAX 4096 /* further calls wait in the kernel */
 
-static void forget(struct call_queue *q, struct call *c)
+void call_queue_forget(struct call_queue *q, struct call *c)
 {
 	DL_DELETE(q->calls, c);
 	free(c->socket);
@@ -39,7 +39,7 @@ bool call_queue_answer(struct call_queue *q, struct call *c, int64_t result, uin
 				       .flags = flags};
 	const bool taken = ioctl(c->listener, SECCOMP_IOCTL_NOTIF_SEND, &r) == 0;
 
-	forget(q, c);
+	call_queue_forget(q, c);
 	return taken;
 }
 
@@ -57,7 +57,7 @@ void call_queue_prune(struct call_queue *q)
 
 	DL_FOREACH_SAFE (q->calls, c, next)
 		if (!call_is_waiting(c))
-			forget(q, c);
+			call_queue_forget(q, c);
 }
 
 static void close_listener(struct call_queue *q, int listener)
@@ -66,7 +66,7 @@ static void close_listener(struct call_queue *q, int listener)
 
 	DL_FOREACH_SAFE (q->calls, c, next)
 		if (c->listener == listener)
-			forget(q, c);
+			call_queue_forget(q, c);
 	close(listener);
 }
 

@@ -54,6 +54,8 @@ bool call_is_waiting(const struct call *c);
 
 /* Ends the wait of @c and frees it. Returns false if it was not waiting any more. */
 bool call_queue_answer(struct call_queue *q, struct call *c, int64_t result, uint32_t flags);
+/* Frees a call that waits no longer. */
+void call_queue_forget(struct call_queue *q, struct call *c);
 /* Frees the calls whose threads have been killed. */
 void call_queue_prune(struct call_queue *q);
 /* Makes all calls start again. */

@@ -6,7 +6,6 @@
  */
 #include "job/guest/tether/filter.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stddef.h>
@@ -15,6 +14,8 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/personality.h>
+#include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/user.h>
 #include <linux/audit.h>
@@ -35,17 +36,18 @@
 		SKIP(BPF_JSET, O_DIRECTORY | O_EXCL | O_TRUNC | O_PATH, 2, 0), \
 		SKIP(BPF_JSET, O_RDWR | O_NONBLOCK, 0, 1), HOLD, ALLOW
 
-/* The tether holds no 32-bit calls, and away from home these would miss the family's objects. */
-static const struct sock_filter foreign_i386_ipc[] = {
-	SKIP(BPF_JEQ, AUDIT_ARCH_I386, 0, 8),
-	LOAD(nr),
-	SKIP(BPF_JEQ, 117, 2, 0), /* ipc */
-	SKIP(BPF_JGE, 393, 0, 2), /* semget to msgctl */
-	SKIP(BPF_JGT, 402, 1, 0),
-	BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
-	SKIP(BPF_JEQ, 420, 0, 1), /* semtimedop_time64 */
-	BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
-	LOAD(arch),
+/* A traced process gets no shim. gdb calls ptrace() only in vfork(), too late for a move. */
+static const struct sock_filter tracers[] = {
+	SKIP(BPF_JEQ, SYS_personality, 0, 2),
+	LOAD(args[0]),
+	SKIP(BPF_JEQ, ADDR_NO_RANDOMIZE, 5, 6),
+	SKIP(BPF_JEQ, SYS_ptrace, 0, 6),
+	LOAD(args[0]),
+	SKIP(BPF_JEQ, PTRACE_TRACEME, 2, 0),
+	SKIP(BPF_JEQ, PTRACE_ATTACH, 1, 0),
+	SKIP(BPF_JEQ, PTRACE_SEIZE, 0, 1),
+	HOLD,
+	ALLOW,
 };
 
 /* A read-only mapping counts too: LMDB reads its file so, and writes it with pwrite(). */
@@ -231,9 +233,13 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const bool holds_sockets = is_away && !spec->network && !spec->resident;
 	const bool holds_statfs = is_away && c->watches_names;
 	const bool holds_sharing = is_away && spec->automatic;
-	const struct sock_filter head[] = {TETHER_MARK, LOAD(arch)};
-	const struct sock_filter native[] = {SKIP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0), ALLOW,
-					     LOAD(nr)};
+	const struct sock_filter head[] = {
+		TETHER_MARK,
+		LOAD(arch),
+		SKIP(BPF_JEQ, AUDIT_ARCH_X86_64, 1, 0),
+		BPF_STMT(BPF_RET | BPF_K, is_away ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW),
+		LOAD(nr),
+	};
 	const struct sock_filter sockets[] = {
 		SKIP(BPF_JEQ, SYS_connect, 2, 0),
 		SKIP(BPF_JEQ, SYS_bind, 1, 0),
@@ -269,9 +275,6 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic && !c->view.token))
 		return 0;
 	APPEND(ret, count, head);
-	if (holds_sharing)
-		APPEND(ret, count, foreign_i386_ipc);
-	APPEND(ret, count, native);
 	count += traps_build(&c->traps, ret + count);
 	/* A resident job gets no stand-in later. To hold sendmsg() halves MPICH's bandwidth. */
 	if (is_away && job_copy_carries(c) &&
@@ -288,6 +291,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	if (is_away) {
 		APPEND(ret, count, mappings);
 		APPEND(ret, count, locks);
+		APPEND(ret, count, tracers);
 	}
 	if (job_copy_may_spread(c))
 		APPEND(ret, count, kills);

@@ -477,6 +477,17 @@ static void judge_group(struct trial *t)
 	}
 }
 
+/* No job can move while such a process shares its parent's memory, as LeakSanitizer's does. */
+static void judge_tracer(struct trial *t)
+{
+	struct proc_stat st;
+
+	if (proc_stat(t->call->tid, &st) == 0 && !tasks_is_memory_shared(t->call->tid, st.parent))
+		pull(t, t->call->number == SYS_ptrace
+				? "begins to trace a process"
+				: "switches random addresses off, as a debugger does");
+}
+
 static int judge_as_user(struct trial *t)
 {
 	const struct file_user user = job_spec_user(t->copy->spec);
@@ -534,6 +545,8 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		if (t.verdict->must_wait)
 			pull(&t,
 			     "passes a descriptor, credentials or urgent data through a socket");
+	} else if (call->number == SYS_ptrace || call->number == SYS_personality) {
+		judge_tracer(&t);
 	} else if (tether_is_ipc_call(call->number)) {
 		pull(&t, "uses System V IPC");
 	} else {

@@ -105,11 +105,10 @@ static void ask_for_home(const struct caller *c, int error, bool is_alive)
 	c->outcome->error = is_alive ? error : 0;
 }
 
-/* Leaves the call waiting. Without a signal or a stop, TETHER_RESTART would be its result. */
+/* Leaves the call waiting. */
 static void refuse(const struct caller *c, int error)
 {
-	ask_for_home(c, error,
-		     ioctl(c->thread.listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->call->id) == 0);
+	ask_for_home(c, error, traced_call_is_waiting(&c->thread));
 }
 
 /* Lets the stopped thread go. After an @error, its call starts again. */
@@ -291,17 +290,25 @@ static int make_shim(struct caller *c, uint64_t *ret)
 	return r < 0 ? r : stat_shim_update(&c->thread.shims, *ret, &c->copy->view);
 }
 
+/* The job of a traced process cannot move, so only a tracer from outside is worth waiting for. */
+static void serve_traced(const struct caller *c, bool has_shim)
+{
+	if (!has_shim && !stat_view_is_away(&c->copy->view))
+		let_go_on(c, -EPERM);
+	else if (traced_call_has_inner_tracer(&c->thread))
+		c->outcome->must_fail = traced_call_is_undisturbed(&c->thread);
+	else
+		refuse(c, -EPERM);
+}
+
 static void lead_through_shim(struct caller *c)
 {
 	const struct patch patch = find_patch(c);
 	uint64_t shim = find_shim(c, patch.start);
 	int r = traced_call_stop(&c->thread, c->copy->init);
 
-	/* A debugger's program cannot move. Without a shim, it keeps the numbers of this node. */
-	if (r == -EPERM && !shim)
-		let_go_on(c, r);
-	else if (r == -EPERM)
-		refuse(c, r);
+	if (r == -EPERM)
+		serve_traced(c, shim);
 	if (r < 0)
 		return;
 	if (!shim)
@@ -491,6 +498,7 @@ static int serve(const struct job_copy *copy, const void *question, void *answer
 	if (memory < 0)
 		return -EIO;
 	serve_call(&c);
+	traced_call_restart(&c.thread);
 	c.outcome->is_spent |= c.thread.is_spent;
 	return 0;
 }

@@ -11,7 +11,7 @@
  * - A shim gets the answers to its questions, and this node's token if it has another.
  *
  * If the process can get no shim, or its shim cannot be written, the call waits until that
- * succeeds or the job is at home. Only a process that a debugger traces from its start goes on.
+ * succeeds or the job is at home. It fails if the job itself traces the process.
  *
  * A thread is traced for a moment, so this inspector does not die with the guest.
  */
@@ -30,10 +30,11 @@ struct stat_call {
 	uint64_t id;
 };
 
-/* If the inspector has not ended the call's wait, the call must start again or wait for home. */
+/* If the inspector has not ended the call's wait, it wants to be asked again later. */
 struct stat_outcome {
 	int error;       /* why the call has not got home's numbers, as a negative errno; or 0 */
 	bool needs_home; /* so it has to wait; otherwise it has gone on with this node's numbers */
+	bool must_fail;  /* it would wait for ever, for a tracer that waits for it */
 	bool is_spent;   /* it still traces a thread that does not stop, so it must be stopped */
 };
 

@@ -3,6 +3,7 @@
 #include "job/guest/tether/tether.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <utlist.h>
+#include <linux/audit.h>
 #include <linux/seccomp.h>
 
 #include "ckpt/process/far_semaphore.h"
@@ -42,6 +44,7 @@
 #define INPUT_ROUND_TRIPS 3
 #define SEARCH_FIRST_SECONDS 0.001
 #define SEARCH_LAST_SECONDS 0.5
+#define CALL_32BIT (-32) /* takes the place of a number that means something else here */
 #define SHARED_PIPE "it waits for a pipe that other processes read too"
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
 #define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
@@ -66,7 +69,7 @@ struct tether {
 	struct inspector numbers; /* for stat_calls.h */
 	uint64_t numbered_serial;
 	bool numbers_await_tick; /* or a call that needs home would come again without a pause */
-	bool has_waited_for_numbers;
+	bool has_waited_for_numbers, has_refused_numbers;
 
 	struct inspector judge;
 	struct shared_input input;
@@ -124,6 +127,19 @@ static void refuse_mapping(struct tether *t, struct call *c)
 	(void)call_queue_answer(&t->queue, c, -ENODEV, 0);
 }
 
+/* If all its calls failed instead, it might loop, or report success. */
+static void kill_32bit(struct tether *t, struct call *c)
+{
+	if (call_is_waiting(c)) {
+		daemon_tell_user(t->daemon,
+				 "a 32-bit process is killed, because it would see other device "
+				 "and inode numbers than at home, and the job cannot come there; "
+				 "use mosix-run -h, or --no-tether to accept that");
+		(void)kill(c->what.tid, SIGKILL);
+	}
+	(void)call_queue_answer(&t->queue, c, -ENOSYS, 0);
+}
+
 static void judge_again(struct call *c)
 {
 	c->is_judged = false;
@@ -137,7 +153,9 @@ static void decline(struct tether *t, struct call *c)
 		c->verdict.kind = c->verdict.fallback;
 	if (c->verdict.must_wait || c->verdict.fallback)
 		return;
-	if (tether_is_ipc_call(c->what.number))
+	if (c->what.number == CALL_32BIT)
+		kill_32bit(t, c);
+	else if (tether_is_ipc_call(c->what.number))
 		(void)call_queue_answer(&t->queue, c, -ENOSYS, 0);
 	else if (c->what.number == SYS_mmap && mapping_may_write(&c->what))
 		refuse_mapping(t, c);
@@ -332,6 +350,17 @@ static void pull_for_numbers(struct tether *t, int error)
 	t->has_waited_for_numbers = t->numbers_await_tick = true;
 }
 
+static void refuse_numbers(struct tether *t, struct call *c)
+{
+	if (!t->has_refused_numbers)
+		daemon_tell_user(t->daemon,
+				 "stat() fails in a traced process, because it would give other "
+				 "device and inode numbers than at home; use mosix-run -h, or "
+				 "--no-tether to accept that");
+	t->has_refused_numbers = true;
+	(void)call_queue_answer(&t->queue, c, -EPERM, 0);
+}
+
 static void on_numbered(void *arg, void *answer_of_inspector)
 {
 	const struct stat_outcome *outcome = answer_of_inspector;
@@ -344,11 +373,14 @@ static void on_numbered(void *arg, void *answer_of_inspector)
 		pull_for_numbers(t, outcome->error);
 	else if (outcome && outcome->error)
 		tether_note_own_numbers(t, outcome->error);
-	if (c && outcome && outcome->needs_home) {
+	if (c && outcome && outcome->must_fail) {
+		refuse_numbers(t, c);
+	} else if (c && outcome && call_is_waiting(c)) {
+		t->numbers_await_tick = true;
 		DL_DELETE(t->queue.calls, c); /* so that the others get their turn */
 		DL_APPEND(t->queue.calls, c);
 	} else if (c && outcome) {
-		(void)call_queue_answer(&t->queue, c, -TETHER_RESTART, 0);
+		call_queue_forget(&t->queue, c);
 	} else if (c && ++c->tries >= JUDGE_TRIES) {
 		if (c->what.number == SYS_set_tid_address)
 			let_go_on(t, c);
@@ -690,8 +722,13 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 
 static void on_call(void *tether, struct call *c, const struct seccomp_data *data)
 {
-	if (!sort_carried(tether, c, data))
+	if (data->arch != AUDIT_ARCH_X86_64) {
+		c->what.number = CALL_32BIT;
+		c->is_judged = true;
+		c->verdict = (struct verdict){VERDICT_PULL, .text = "it starts a 32-bit program"};
+	} else if (!sort_carried(tether, c, data)) {
 		sort_call(tether, c);
+	}
 }
 
 /* Deals with a call that needs no judge. */

@@ -15,6 +15,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
+#include <unistd.h>
 #include <linux/seccomp.h>
 
 #include "ckpt/process/tasks.h"
@@ -35,6 +36,30 @@ bool traced_call_end_wait(const struct traced_call *c, int result, uint32_t flag
 		.id = c->id, .val = MAX(result, 0), .error = MIN(result, 0), .flags = flags};
 
 	return ioctl(c->listener, SECCOMP_IOCTL_NOTIF_SEND, &r) == 0;
+}
+
+bool traced_call_is_waiting(const struct traced_call *c)
+{
+	return ioctl(c->listener, SECCOMP_IOCTL_NOTIF_ID_VALID, &c->id) == 0;
+}
+
+/* The first signal or stop turns the thread's sleep ('S') into one that only a kill ends ('D'). */
+static bool waits_in_state(const struct traced_call *c, char state)
+{
+	struct proc_stat st;
+
+	return traced_call_is_waiting(c) && proc_stat(c->shims.pid, &st) == 0 && st.state == state;
+}
+
+bool traced_call_is_undisturbed(const struct traced_call *c)
+{
+	return waits_in_state(c, 'S');
+}
+
+void traced_call_restart(const struct traced_call *c)
+{
+	if (waits_in_state(c, 'D'))
+		(void)traced_call_end_wait(c, -TETHER_RESTART, 0);
 }
 
 /* Like thread_wait(), but returns -ETIMEDOUT if the thread does not stop. */
@@ -71,15 +96,31 @@ void traced_call_release(struct traced_call *c)
 	release(c, 0);
 }
 
+/* Returns 0 if it has none, or a negative errno. */
+static pid_t find_tracer(const struct traced_call *c)
+{
+	_cleanup_free_ char *status = NULL;
+	const int r = proc_read(c->shims.pid, "status", &status);
+
+	return r < 0 ? r : (pid_t)number_after(status, "\nTracerPid:", 10);
+}
+
+bool traced_call_has_inner_tracer(const struct traced_call *c)
+{
+	const pid_t tracer = find_tracer(c);
+	const ino_t namespace = tracer > 0 ? tasks_namespace(tracer, "pid") : 0;
+
+	return namespace && namespace != tasks_namespace(getpid(), "pid");
+}
+
 /* The guest and its helpers trace a thread only for a moment. */
 static bool is_traced_briefly(struct traced_call *c, pid_t init)
 {
-	_cleanup_free_ char *status = NULL, *name = NULL;
-	pid_t tracer;
+	_cleanup_free_ char *name = NULL;
+	const pid_t tracer = find_tracer(c);
 
-	if (proc_read(c->shims.pid, "status", &status) < 0)
+	if (tracer < 0)
 		return true;
-	tracer = (pid_t)number_after(status, "\nTracerPid:", 10);
 	if (!tracer) { /* it has just left, unless this node forbids all tracing */
 		c->is_spent = ptrace(PTRACE_SEIZE, c->shims.pid, NULL, NULL) == 0;
 		return c->is_spent;

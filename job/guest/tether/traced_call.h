@@ -20,9 +20,16 @@ struct traced_call {
 
 /* Answers the held call. Returns false if it was not waiting any more. */
 bool traced_call_end_wait(const struct traced_call *c, int result, uint32_t flags);
+bool traced_call_is_waiting(const struct traced_call *c);
+/* True if it waits, and neither a signal nor a stop is due. */
+bool traced_call_is_undisturbed(const struct traced_call *c);
+/* Makes a waiting call start again if one is due. Otherwise TETHER_RESTART would be its result. */
+void traced_call_restart(const struct traced_call *c);
+/* True if a process of the job traces the thread. */
+bool traced_call_has_inner_tracer(const struct traced_call *c);
 /*
  * Stops the thread at the end of its call, which is to start again. Returns 0, -EAGAIN if the call
- * will come again, or -EPERM if another tracer keeps it. @init is the job's process 1.
+ * needs another try, or -EPERM if another tracer keeps it. @init is the job's process 1.
  */
 int traced_call_stop(struct traced_call *c, pid_t init);
 void traced_call_release(struct traced_call *c);

@@ -32,8 +32,6 @@
 #define STACK_BYTES (256u << 10)
 #define SLEEP_TRIES 2000
 #define SLEEP_PAUSE_US 500
-#define I386_OPEN 5
-#define I386_OPENAT 295
 
 /* Each has its own thread, because a caller can make the reading of its memory block. */
 struct edge_request {
@@ -120,19 +118,11 @@ static bool is_top_of_walk(pid_t tid, const struct walker_command *command)
 	return !strcmp(path, ".") || walker_has_top(command, cwd, path);
 }
 
-/* In a 64-bit process, the calls with these numbers open nothing. */
-static bool is_32bit_open(pid_t tid)
-{
-	struct held_call call;
-
-	return await_call(tid, &call) && (call.number == I386_OPEN || call.number == I386_OPENAT);
-}
-
 /* A job's stat shims give each disk of its home, and /mfs, a device of its own. */
-static bool sees_edge(uint64_t job, pid_t tid, const struct inode *dir)
+static bool sees_edge(uint64_t job, const struct inode *dir)
 {
 	return (!dir->peer || dir->peer->number == jobid_home(job)) &&
-	       job_mark_is_set(job, JOB_MARK_HOME_NUMBERS) && !is_32bit_open(tid);
+	       job_mark_is_set(job, JOB_MARK_HOME_NUMBERS);
 }
 
 /* Returns 0 if the directory may be opened, or a negative errno. */
@@ -148,7 +138,7 @@ static int judge(const struct edge_request *q)
 	if (r < 0)
 		return r;
 	command.words = words;
-	if (!walker_has_edge_option(&command) || sees_edge(job, caller->pid, q->dir))
+	if (!walker_has_edge_option(&command) || sees_edge(job, q->dir))
 		return 0;
 	if (!is_top_of_walk(caller->pid, &command)) {
 		lock_notices_mount_edge(job);

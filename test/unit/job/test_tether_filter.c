@@ -3,6 +3,8 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/personality.h>
+#include <sys/ptrace.h>
 #include <linux/audit.h>
 
 #include "ckpt/process/far_semaphore.h"
@@ -124,6 +126,7 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 	case SYS_listen:
 		return t & AWAY && !(t & (NETWORK | PLACED));
 	case SYS_flock:
+	case SYS_ptrace:
 		return t & AWAY;
 	case SYS_fstatfs:
 		return t & AWAY && t & TAIL;
@@ -198,6 +201,10 @@ static void test_arguments(void **state)
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_PRIVATE));
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS));
 		assert_false(IS_HELD(SYS_flock, 0, LOCK_UN));
+		assert_int_equal(IS_HELD(SYS_ptrace, PTRACE_ATTACH), t & AWAY);
+		assert_int_equal(IS_HELD(SYS_ptrace, PTRACE_SEIZE), t & AWAY);
+		assert_false(IS_HELD(SYS_ptrace, PTRACE_SYSCALL));
+		assert_int_equal(IS_HELD(SYS_personality, ADDR_NO_RANDOMIZE), t & AWAY);
 		assert_int_equal(IS_HELD(SYS_open, 0, O_RDWR), shares);
 		assert_int_equal(IS_HELD(SYS_openat, 0, 0, O_NONBLOCK), shares);
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_WRONLY));
@@ -215,11 +222,9 @@ static void test_i386(void **state)
 		build(t, 2);
 		for (int nr = 0; nr < 512; nr++) {
 			const struct seccomp_data call = {.nr = nr, .arch = AUDIT_ARCH_I386};
-			const bool is_ipc = nr == 117 || (nr >= 393 && nr <= 402) || nr == 420;
 
-			assert_int_equal(evaluate(call), is_ipc && t & AWAY && t & AUTOMATIC
-								 ? SECCOMP_RET_ERRNO | ENOSYS
-								 : SECCOMP_RET_ALLOW);
+			assert_int_equal(evaluate(call),
+					 t & AWAY ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW);
 		}
 	}
 }
