@@ -106,6 +106,9 @@ If a node does not answer, an operation that needs it fails after ten seconds wi
 host", and later operations fail sooner. If the node returns in time, the operation continues. A
 waiting process can be killed at any time.
 
+Writes that were already reported as done wait for the node. A job's writes to a third node fail once
+its home too has been lost for the *grace* of *mosixd.conf*(5), because home may then run the job again.
+
 Open files stay open, even if the other node's *mosix-mfsd*(8) was restarted. The exceptions are
 deleted files and files on a file system without file handles, such as overlayfs. Operations on them
 fail with "Stale file handle".

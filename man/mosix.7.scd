@@ -202,10 +202,11 @@ also to the log.
 |  Compares its clock with the times of files
 :  The clock is that of its node, and the times come from home. *mosix-run* warns if the job starts on
    or moves to a node whose clock differs by two seconds or more.
-|  Is killed or given up while its link is cut
+|  Is killed while its link is cut
 :  It runs until its node hears of that, which can be seconds after the link has returned. Home refuses
-   its changes, unless the cut lasts only a few seconds. A third node does not. So it can write over
-   the files of a job that has taken its place; call *mosixctl wait* first.
+   its changes, unless the cut lasts only a few seconds. A third node does not, if the cut is shorter
+   than the *grace* of *mosixd.conf*(5). So it can write over the files of a job that has taken its
+   place; call *mosixctl wait* first.
 |  Needs a file system that home has mounted after the job's start
 :  At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a
    new mount, the job does not get it before home mounts or unmounts something else. Away, the job

@@ -22,6 +22,7 @@ enum job_mark {
 	JOB_MARK_UNSTARTED,    /* its guest has not got GuestStart yet */
 	JOB_MARK_HOME_NUMBERS, /* all its processes see the device numbers of home's disks */
 	JOB_MARK_OUTPUT,       /* the socket of job/guest/unlocks.h */
+	JOB_MARK_HOME_LOST,    /* of HOME.0, for all jobs of that home: their grace is over */
 	JOB_MARKS,
 };
 

@@ -8,6 +8,7 @@
 
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/job_marks.h"
 #include "common/system/cgroup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dead_nodes.h"
@@ -72,6 +73,7 @@ void copies_home_lost(struct node *home, bool expired)
 	HASH_ITER (hh, home->d->copies->table, c, tmp) {
 		if (jobid_home(c->key.job) != home->number)
 			continue;
+		job_mark_set(jobid_make(home->number, 0), JOB_MARK_HOME_LOST, NULL);
 		if (expired)
 			end_copy(c, home);
 		else

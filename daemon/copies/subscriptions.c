@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the messages and events to which the copies on this node react (daemon/base/events.h). */
 #include "common/cleanup.h"
+#include "common/job_id.h"
+#include "common/mfs/job_marks.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"
@@ -18,6 +20,7 @@ static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
 
 static void on_link_up(struct node *n)
 {
+	job_mark_clear(jobid_make(n->number, 0), JOB_MARK_HOME_LOST);
 	mount_news_on_link_up(n);
 	mfs_notices_send(n->d);
 	copies_node_up(n);

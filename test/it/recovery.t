@@ -10,7 +10,7 @@ lab_need 3
 unbalanced
 needs_fail_points
 on_exit 'lab start n2 2>/dev/null; lab net n2 heal; lab sh n1 sh -c ": >/etc/mosix/mosixd.conf; systemctl reload mosixd"'
-set_grace() { lab sh n1 sh -c "printf '[cluster]\ngrace = $1\n' >/etc/mosix/mosixd.conf; systemctl reload mosixd"; }
+set_grace() { lab sh "${2:-n1}" sh -c "printf '[cluster]\ngrace = $1\n' >/etc/mosix/mosixd.conf; systemctl reload mosixd"; }
 set_grace 1
 shorten dead-nodes/margin-ms 0 n1
 try_or_end "the programs are built" payload_install
@@ -204,6 +204,40 @@ signal.sigwait([signal.SIGUSR1]); os.ftruncate(result, 0)' &
 	assert_eq "$(here mosix-run -n n2 cat result)" first
 }
 try "nor does a copy whose mosix-run was killed meanwhile" killed_while_cut
+
+# The copy on n2 appends until it is cut off. mosix-mfs has then answered writes that n3 does not have.
+late_at_third_node() {
+	local file=/tmp/third-node.log losses failed='Node 3 failed a write'
+	wait_for 30 no_link_down
+	new_directory
+	lab sh n1 systemctl start mfs.mount
+	set_grace 1 n2
+	test_number mfs/burst-ms 1000 n2
+	test_number recovery/node 1 n1
+	trap 'test_number recovery/node 0 n1; test_number mfs/burst-ms 5 n2; set_grace 120 n2; lab net n2 heal
+		lab sh n1 umount -l /mfs' EXIT
+	lab sh -u alice n3 truncate -s 0 $file
+	job=$(here mosix-run -d -n n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal, sys, time
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+open("ready", "w").close(); signal.sigwait([signal.SIGUSR1])
+log = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND)
+while os.write(log, b"old\n"): time.sleep(0.1)' /mfs/n3$file)
+	wait_for 10 here test -e ready
+	here mosixctl checkpoint "$job" saved
+	losses=$(log_count n2 "$failed")
+	lab sh n2 pkill -USR1 -u alice -x python3
+	wait_for 10 lab sh n3 sh -c "find $file -size +20c | grep ." # an open would end the early answers
+	lab net n2 cut
+	wait_for 60 is_recovered
+	wait_for 30 log_has n2 "$failed" "$losses"
+	lab sh -u alice n3 sh -c "echo new >>$file"
+	lab net n2 heal
+	wait_for 30 has_no_guest n2
+	wait_for 30 no_link_down
+	kill_job
+	assert_eq "$(here mosix-run -n n2 sh -c "echo last >>/mfs/n3$file; tail -n 2 /mfs/n3$file" | xargs)" "new last"
+}
+try "nor does a copy change the files of a third node" late_at_third_node
 
 # A reboot empties /run.
 lost_copies_return() {

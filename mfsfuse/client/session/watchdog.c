@@ -17,6 +17,8 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
+#include "common/job_id.h"
+#include "common/mfs/job_marks.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "mfsfuse/client/base/callers.h"
@@ -161,12 +163,29 @@ static uint64_t peer_deadline(const struct peer *p, const struct call *c)
 	return c->start + patience;
 }
 
+/*
+ * A lost home may run its jobs again elsewhere. It then refuses the late changes of their old
+ * copies (common/mfs/lost_copies.h). A third node cannot, so they must not wait for that node.
+ */
+static bool end_late_change(struct peer *p, struct call *c, struct ended_calls *e)
+{
+	if (p->stream || !p->view || peer_is_sealed(p) || !mfs_op_is_change(c->h.op))
+		return false;
+	pending = true;
+	if (e->count == BATCH || !job_mark_is_set(jobid_make(p->view, 0), JOB_MARK_HOME_LOST))
+		return false;
+	call_remove(c);
+	e->list[e->count].call = c;
+	e->list[e->count++].err = EHOSTUNREACH;
+	return true;
+}
+
 static void check_call(struct peer *p, struct call *c, uint64_t now, struct ended_calls *e)
 {
 	const uint64_t deadline = peer_deadline(p, c);
 	int err = 0;
 
-	if (c->busy)
+	if (c->busy || end_late_change(p, c, e))
 		return;
 	if (call_is_abandoned(c)) {
 		cancel_abandoned(p, c);
