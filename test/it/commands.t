@@ -137,6 +137,18 @@ hostile() {
 }
 try "JSON and tables with hostile names of jobs" hostile
 
+# The newer job comes first in the order of kill. strace lets its signal arrive before the command's next step.
+kills_own_name() { # OPTIONS
+	local other
+	other=$(on_n1 mosix-run -d -o /dev/null -J twins sleep 1000)
+	# shellcheck disable=SC2086
+	assert_status 137 on_n1 mosix-run $1 -J twins sh -c 'strace -E ASAN_OPTIONS=detect_leaks=0 -qo /dev/null \
+		-e inject=sendmsg,sendto:delay_exit=200000 mosixctl kill -KILL --name twins; sleep 1000'
+	assert_status 137 on_n1 timeout 20 mosixctl wait "$other"
+}
+try "kill --name ends its own job last" kills_own_name -h
+try "... also away from home" kills_own_name '-n n2'
+
 completion() {
 	on_n1 bash -c '. /usr/share/bash-completion/completions/mosixctl &&
 		COMP_WORDS=(mosixctl migrate 1.1 "") COMP_CWORD=3 && _mosixctl && printf "%s\n" "${COMPREPLY[@]}"' >"$test_tmp/words"

@@ -363,8 +363,6 @@ int ctl_control_jobs(struct ctl *ctl, Mosix__Request q, const char *name)
 			   q.op == MOSIX__REQUEST_OP__OP_PARK;
 	_cleanup_(job_choice_done) struct job_choice jobs = {0};
 	int status = job_choice_init(&jobs, ctl, name);
-	const char *own_job = getenv("MOSIX_JOB");
-	size_t own = SIZE_MAX;
 	json_t *rows;
 
 	if (!status)
@@ -380,9 +378,7 @@ int ctl_control_jobs(struct ctl *ctl, Mosix__Request q, const char *name)
 		const size_t index = stops && jobs.matches ? jobs.count - 1 - i : i;
 		int r = 0;
 
-		if (stops && own_job && !strcmp(own_job, job_choice_at(&jobs, index)))
-			own = index;
-		else
+		if (!stops || !job_choice_is_own(&jobs, index))
 			r = control_job(ctl, q, &jobs, index, rows);
 		if (r < 0)
 			status = CTL_FAILED;
@@ -390,8 +386,9 @@ int ctl_control_jobs(struct ctl *ctl, Mosix__Request q, const char *name)
 			break;
 	}
 	/* Our own job comes last, because this process stops with it. */
-	if (own != SIZE_MAX && control_job(ctl, q, &jobs, own, rows) < 0)
-		status = CTL_FAILED;
+	for (size_t i = 0; stops && i < jobs.count; i++)
+		if (job_choice_is_own(&jobs, i) && control_job(ctl, q, &jobs, i, rows) < 0)
+			status = CTL_FAILED;
 	if (ctl->json && ctl_json_print(json_pack("{s:o}", "jobs", rows)))
 		return CTL_FAILED;
 	return status;

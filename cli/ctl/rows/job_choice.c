@@ -3,7 +3,9 @@
 #include "cli/ctl/rows/job_choice.h"
 
 #include <fnmatch.h>
+#include <limits.h>
 #include <pwd.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/base/node_list.h"
@@ -11,9 +13,11 @@
 #include "cli/ctl/core/errors.h"
 #include "cli/ctl/core/requests.h"
 #include "cli/ctl/rows/job_tree.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
 #include "common/number.h"
+#include "common/system/cgroup.h"
 
 #define TARGETS_MAX 8000 /* in one request */
 
@@ -100,6 +104,26 @@ int job_choice_filter_named(const struct ctl *ctl, Mosix__Reply *ps)
 	return 0;
 }
 
+static uint64_t find_own_job(void)
+{
+	char group[PATH_MAX];
+	const char *rest = NULL;
+	uint64_t job;
+	uint32_t gen;
+
+	if (cgroup_name_of(getpid(), group, sizeof(group)) == 0)
+		rest = strstr(group, "/jobs/");
+	return rest && jobid_from_group(rest + strlen("/jobs/"), &job, &gen) ? job : 0;
+}
+
+static void find_own_roots(struct job_choice *c, const Mosix__Reply *ps)
+{
+	for (size_t k = 1; k < ARRAY_SIZE(c->own); k++)
+		for (size_t i = 0; i < ps->n_jobs; i++)
+			if (ps->jobs[i]->job == c->own[k - 1])
+				c->own[k] = job_tree_root(ps->jobs[i]);
+}
+
 static int find_matches(struct job_choice *c, struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL, *ps = NULL;
@@ -109,8 +133,10 @@ static int find_matches(struct job_choice *c, struct ctl *ctl)
 
 	if (!r)
 		r = ctl_ask_jobs(ctl, &q, &ps);
-	if (!r)
-		r = job_choice_filter(ctl, ps);
+	if (r)
+		return r;
+	find_own_roots(c, ps);
+	r = job_choice_filter(ctl, ps);
 	if (r)
 		return r;
 	c->matches = calloc(ps->n_jobs + 1, sizeof(*c->matches));
@@ -132,6 +158,7 @@ int job_choice_init(struct job_choice *c, struct ctl *ctl, const char *name)
 	Mosix__Request q = MOSIX__REQUEST__INIT;
 	int r = 0;
 
+	c->own[0] = find_own_job();
 	if (has_options && ctl->argc)
 		return ctl_usage("%s takes no job numbers with --waiting, --name or --user", name);
 	if (has_options)
@@ -165,6 +192,16 @@ static uint64_t target_at(const struct job_choice *c, size_t index)
 	if (q.has_task_index)
 		return 0;
 	return q.has_job ? q.job : (uint64_t)q.pid;
+}
+
+bool job_choice_is_own(const struct job_choice *c, size_t index)
+{
+	const uint64_t target = target_at(c, index);
+
+	for (size_t k = 0; target && k < ARRAY_SIZE(c->own); k++)
+		if (c->own[k] == target)
+			return true;
+	return false;
 }
 
 static void signal_at_home(struct job_choice *c, struct ctl *ctl, Mosix__Request q)

@@ -13,6 +13,7 @@ struct job_choice {
 	struct jobid_text *matches; /* only jobs of this home; the waiting ones come last */
 	uint64_t *signalled;        /* see job_choice_signal_waiting(); sorted */
 	size_t signalled_count;
+	uint64_t own[4]; /* this process's job, then the parent, leader and array above it; or 0 */
 };
 
 /* Returns the UID for a name or a number, or a negative value. */
@@ -30,6 +31,8 @@ int job_choice_init(struct job_choice *c, struct ctl *ctl, const char *name);
 void job_choice_done(struct job_choice *c);
 /* Returns a text that ctl_parse_job() accepts. */
 const char *job_choice_at(const struct job_choice *c, size_t index);
+/* True if this process runs in that job. */
+bool job_choice_is_own(const struct job_choice *c, size_t index);
 
 /*
  * Sends @signal to those of the jobs that wait, thousands at one stroke, so that none starts in the
