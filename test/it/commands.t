@@ -149,6 +149,18 @@ kills_own_name() { # OPTIONS
 try "kill --name ends its own job last" kills_own_name -h
 try "... also away from home" kills_own_name '-n n2'
 
+lost_attached_job() {
+	local job
+	on_n1 mosix-run -n n2 -J lost sleep 1000 &
+	wait_for 10 lab sh n2 pgrep -u alice -x sleep
+	job=$(on_n1 mosixctl ps --name lost --json | python3 -c 'import json, sys; print(json.load(sys.stdin)["jobs"][0]["job"])')
+	lose_guests n2
+	assert_status 125 wait $!
+	wait_for 10 fails lab sh n1 test -e "/run/mosix/jobs/$job"
+	says 125 "job $job is lost: see the messages of its mosix-run" mosixctl wait "$job"
+}
+try "wait says where to learn why an attached job was lost" lost_attached_job
+
 completion() {
 	on_n1 bash -c '. /usr/share/bash-completion/completions/mosixctl &&
 		COMP_WORDS=(mosixctl migrate 1.1 "") COMP_CWORD=3 && _mosixctl && printf "%s\n" "${COMPREPLY[@]}"' >"$test_tmp/words"

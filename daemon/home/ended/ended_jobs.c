@@ -390,8 +390,12 @@ static void reply_ended(struct mosixd *d, const struct requester *who,
 	request_answer(d, who, &m);
 }
 
+/* An attached job leaves only a status, and so does a detached one whose record was displaced. */
 static Mosix__JobRecord record_of_status(const struct exit_status *s)
 {
+	const char *why = "see the messages of its mosix-run or the log of mosixd; home keeps the "
+			  "reason only for recent detached jobs";
+
 	return (Mosix__JobRecord){.job = s->job,
 				  .uid = s->uid,
 				  .node = s->node,
@@ -399,7 +403,7 @@ static Mosix__JobRecord record_of_status(const struct exit_status *s)
 				  .ended = s->ended,
 				  .lost = s->lost,
 				  .timed_out = s->timed_out,
-				  .text = s->lost ? (char *)"The reason is no longer kept" : NULL};
+				  .text = s->lost ? (char *)why : NULL};
 }
 
 void ended_jobs_report_statuses(struct mosixd *d, const struct requester *who, uint64_t from,
