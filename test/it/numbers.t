@@ -1,12 +1,13 @@
 #!/bin/bash
 # Checks that a job sees home's device and inode numbers on every node, and that they never change.
-# everyday: all ways to ask, on all of home's disks; moves, parking and restores; dlopen; walks; a tracer; threads; no shim
+# everyday: all ways to ask, on all of home's disks; moves, parking and restores; dlopen; walks; tracers; 32 bits; threads; no shim
 # campaign: btrfs subvolumes; hashed inode numbers; disks that a reboot renumbers; killed helpers; jobs without shims
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
 . "${0%/*}/disks.sh"
+. "${0%/*}/family.sh"
 lab_need 3
 unbalanced
 needs_fail_points
@@ -21,6 +22,8 @@ build() {
 	name=numbers
 	lab push n1 "$test_dir/../payload/numbers.c" "$programs/numbers.c"
 	here sh -c 'gcc -O2 -D_GNU_SOURCE -pthread -c numbers.c && gcc -o dynamic numbers.o && gcc -static -o static numbers.o'
+	lab push n1 "$test_dir/../payload/stat32.S" "$programs/stat32.S"
+	here gcc -m32 -nostdlib -static -z noexecstack -o stat32 stat32.S
 	lab sh n1 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 }
 try_or_end "the programs are built" build
@@ -85,12 +88,58 @@ stays_on_disk() {
 }
 try "find -L -xdev -delete spares another disk" stays_on_disk
 
-traced() {
+traced() { # TRACER...
 	name=numbers
-	assert_match "$(here mosix-run -n n2 strace -o /dev/null ./dynamic / 2>&1)" \
-		'other device and inode numbers than at home \(it is traced'
+	here mosix-run -n n2 "$@" ./dynamic /etc/passwd | grep ^/etc >"$test_tmp/seen"
+	assert_eq "$(<"$test_tmp/seen")" "$(here ./dynamic /etc/passwd)"
 }
-try "the user is told if a tracer keeps a program from getting them" traced
+try "a job comes home before strace traces its program" traced strace -o /dev/null
+try "... or gdb" traced gdb -batch -ex run --args
+
+cannot_come() { # STATUS MESSAGE COMMAND...
+	name=numbers
+	assert_status "$1" here sh -c 'mosix-run -L -n n2 "$@" >seen 2>told' - "${@:3}"
+	assert_match "$(here cat told)" "$2"
+	assert_eq "$(here cat seen)" ''
+}
+try "if the job cannot come, the traced program fails" cannot_come 127 'stat\(\) fails in a traced process' strace -o /dev/null ./dynamic /
+
+leak_check() {
+	name=numbers
+	here gcc -fsanitize=leak -o leaks -x c - <<<'void *malloc(unsigned long); int main(void) { for (int i = 0; i < 9; i++) malloc(99); }'
+	assert_status 23 here sh -c 'mosix-run -n n2 ./leaks 2>told'
+	fails here grep mosix-run told
+}
+try "LeakSanitizer, which traces its own threads, works away from home" leak_check
+
+with_32_bits() {
+	name=numbers
+	assert_eq "$(here mosix-run -n n2 sh -c './stat32 </dev/null | od -t u8')" "$(here sh -c './stat32 </dev/null | od -t u8')"
+}
+try "a 32-bit program brings its job home" with_32_bits
+try "... or is killed if the job cannot come" cannot_come 137 'a 32-bit process is killed' ./stat32
+
+in_child() { # COMMAND
+	assert_eq "$(family <<-SH | grep -v '^mosix-run: '
+		program far <<<'where; $1; where'
+		mosix-run --spread --on n2 --send far sh -c 'far; exit'
+	SH
+	)" $'away\nhome'
+}
+try "a child job comes home for a 32-bit program" in_child "$programs/stat32 </dev/null >seen"
+try "... and for a tracer" in_child 'strace -o seen stat / >/dev/null'
+
+kept_by_32_bits() {
+	start '-n n1' "import subprocess; p = subprocess.Popen('exec $programs/stat32 >seen', shell=True, stdin=subprocess.PIPE)" 'p.communicate()'
+	wait_for 20 lab sh n1 pgrep -x stat32
+	refused 'is a 32-bit program' mosixctl migrate "$job" n2
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	kill_stages
+	here touch go1
+	here mosix-run -n n2 --restore saved </dev/null
+	here sh -c "$programs/stat32 </dev/null | cmp - seen"
+}
+try "a 32-bit program keeps its job at home, and brings it back after a restore elsewhere" kept_by_32_bits
 
 # This fail point leaves only PTRACE_POKEDATA, which needs a tracer on every kernel.
 written_by_tracer() {
@@ -146,21 +195,39 @@ waits_for_shim() {
 try "if its shim cannot be written and its job cannot move, it waits" waits_for_shim
 
 # Code outside a file is never patched, so each of its calls is held, like those of Go.
-traced_later() {
-	local pid
+start_unpatched() { # sets $pid
 	start '-L -n n2' 'import ctypes, mmap, struct
 page = mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 7); page.write(bytes.fromhex("b804000000 0f05 c3"))
 stat = ctypes.CFUNCTYPE(ctypes.c_long, ctypes.c_char_p, ctypes.c_char_p)(ctypes.addressof(ctypes.c_char.from_buffer(page)))' \
 		'st = bytes(144); print(stat(b"/etc", st), *struct.unpack_from("QQ", st))'
 	pid=$(lab sh n2 pgrep -u alice -x python3)
-	lab sh n2 systemd-run -q --collect --unit tracer strace -o /dev/null -p "$pid"
+}
+call_under() { # TRACER...
+	lab sh n2 systemd-run -q --collect --unit tracer "$@" "$pid"
 	wait_for 20 lab sh n2 grep -q '^TracerPid:.[1-9]' "/proc/$pid/status"
 	here touch go1
-	wait_for 60 grep "cannot get home's file numbers (it is traced.*it waits on n2" "$test_tmp/err"
+}
+ends_without_tracer() {
 	lab sh n2 systemctl kill -s KILL tracer
 	ends_with 1 "$(here stat -c '0 %d %i' /etc)"
 }
-try "... as it does while a tracer keeps a call from its shim" traced_later
+traced_later() {
+	start_unpatched
+	call_under strace -o /dev/null -p
+	wait_for 60 grep "cannot get home's file numbers (it is traced.*it waits on n2" "$test_tmp/err"
+	ends_without_tracer
+}
+try "... as it does while a tracer outside the job keeps a call from its shim" traced_later
+
+# This stands for a helper between PTRACE_SEIZE and PTRACE_INTERRUPT.
+seized_by_helper() {
+	start_unpatched
+	call_under python3 -c 'import ctypes, signal, sys
+c = ctypes.CDLL(None); c.prctl(15, b"mosix-helper"); c.ptrace(0x4206, int(sys.argv[1]), 0, 0); signal.pause()'
+	wait_for 20 lab sh n2 grep -q '^4 ' "/proc/$pid/syscall"
+	ends_without_tracer
+}
+try "... or a helper of MOSIX, which has not interrupted it" seized_by_helper
 
 beside() { # KIND RESULT
 	name=numbers
