@@ -57,7 +57,8 @@ may lack the mounts that the job does not use.
 
 A job that was saved at home is restored there, unless you ask for other nodes or for the queue; it may
 move later. If it needs its home for a lock on a directory, or for a file that it and others map, it
-is restored there even if you have chosen another node. Only *--lock* overrides that.
+is restored there even if you have chosen another node. Only *--lock* overrides that. A restore fails
+if its node lacks the memory, swap included; choose another with *--node*.
 
 A job that had a terminal needs one again. If the job read from pipes, supply the same input from the
 beginning; the restore skips what the job has already read. A file on standard input goes on where it

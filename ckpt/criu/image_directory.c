@@ -19,6 +19,8 @@
 #include "common/system/cgroup_limits.h"
 #include "common/word_list.h"
 
+#define CRIU_BYTES (32u << 20) /* that criu and the worker need for themselves */
+
 /* The base names of criu's images. A name may continue with "-" and a number. */
 static const char *const image_names[] = {
 	"apparmor",
@@ -106,7 +108,8 @@ int images_open(uint64_t size)
 
 	if (fs < 0)
 		return -errno;
-	snprintf(text, sizeof(text), "%llu", (unsigned long long)size);
+	/* Without any limit, a tmpfs does not count its blocks for images_used(). */
+	snprintf(text, sizeof(text), "%llu", (unsigned long long)(size ? size : INT64_MAX / 2));
 	r = set_option(fs, "size", text);
 	if (r == 0)
 		r = set_option(fs, "mode", "0700");
@@ -119,23 +122,33 @@ int images_open(uint64_t size)
 	return dir < 0 ? -errno : dir;
 }
 
-uint64_t images_memory_free(void)
+static uint64_t free_memory(bool with_swap)
 {
 	_cleanup_free_ char *text = NULL;
-	uint64_t total = UINT64_MAX, free;
+	uint64_t total = UINT64_MAX, swap_total = UINT64_MAX, free, swap;
 	struct limits limits;
 
 	if (file_read_at(AT_FDCWD, "/proc/meminfo", 64 << 10, &text, NULL) < 0)
 		return 0;
 	free = number_after(text, "MemAvailable:", 10) * 1024;
-	if (cgroup_limits_find(&limits, "") == 0)
+	swap = number_after(text, "SwapFree:", 10) * 1024;
+	if (cgroup_limits_find(&limits, "") == 0) {
 		cgroup_limits_headroom(&limits, &total, &free);
-	return free;
+		cgroup_limits_swap(&limits, &swap_total, &swap);
+	}
+	return with_swap ? free + swap : free;
 }
 
 uint64_t images_memory_budget(void)
 {
-	return images_memory_free() / 10 * 9;
+	return free_memory(false) / 10 * 9;
+}
+
+uint64_t images_memory_limit(void)
+{
+	const uint64_t free = free_memory(true);
+
+	return free > CRIU_BYTES ? free - CRIU_BYTES : 0;
 }
 
 uint64_t images_used(int dir)

@@ -15,6 +15,7 @@
 
 #define IMAGE_NAME_MAX 48
 #define IMAGES_LOG "criu.log"
+#define IMAGES_NO_MEMORY "The destination does not have enough memory for the job."
 /* The contents of /dev/shm (ckpt/files/dev_shm.h) travel among criu's images. */
 #define SHM_IMAGE "shm.tar"
 #define SHM_LINKS_IMAGE "shm-links.tar"
@@ -29,8 +30,8 @@ int images_open(uint64_t size);
  * Using more would make the kernel's OOM killer attack jobs.
  */
 uint64_t images_memory_budget(void);
-/* The same without a margin. */
-uint64_t images_memory_free(void);
+/* The same for a saved job, which has no source at which it could stay: all that is left. */
+uint64_t images_memory_limit(void);
 /* Returns how many bytes the files in the directory take. */
 uint64_t images_used(int dir);
 /* True if @name is one of the files that make up a dump. Logs and statistics are not. */

@@ -209,8 +209,7 @@ void engine_tidy(pid_t init, const char *cgroup);
  * been read, and acts as the TLS server on it. If @key is NULL, @bulk is a socket to mosix-store.
  * If the restore fails, the worker kills all processes in the cgroup.
  *
- * If @view is not NULL, its root, mounts and user serve to fetch the job's programs in advance.
- * Without @key, only its was_parked counts.
+ * With @key and @view, the root, mounts and user serve to fetch the job's programs in advance.
  */
 int engine_recv(struct engine *en, int bulk, const uint8_t *key, const struct engine_restore *view);
 int engine_restore(struct engine *en, const struct engine_restore *r);

@@ -242,7 +242,6 @@ int engine_recv(struct engine *en, int bulk, const uint8_t *key, const struct en
 
 	m.has_key = key != NULL;
 	m.key = as_binary_data(key, ENGINE_KEY_SIZE);
-	m.has_was_parked = m.was_parked = view && view->was_parked;
 	if (key && view && view_to_message(view, &restore) == 0)
 		m.view = &restore.m;
 	/* A peer can make a second connection, which the worker refuses. */

@@ -371,7 +371,7 @@ int xfer_receiver_pump(struct xfer_receiver *x, struct err *e)
 		return r ? r - 1 : 0;
 	switch (r) {
 	case -ENOSPC:
-		return err_set(e, r, "The destination does not have enough memory for the job.");
+		return err_set(e, r, IMAGES_NO_MEMORY);
 	case -EBADMSG:
 		return err_set(e, r, "The job's images arrived damaged.");
 	case -ECANCELED:

@@ -422,8 +422,8 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	d->images_fd = images_open(0);
 	if (d->images_fd < 0)
 		return d->images_fd;
-	/* A parked job resumes as soon as it fits, and has no source at which it could stay. */
-	memory = m->was_parked ? images_memory_free() : images_memory_budget();
+	/* Only a move has a key. */
+	memory = m->has_key ? images_memory_budget() : images_memory_limit();
 	r = create_stores(d, memory);
 	if (r == 0)
 		page_store_report_to(d->pages, &(struct page_progress){tell_filled, d});

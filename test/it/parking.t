@@ -698,6 +698,31 @@ declares_all() {
 }
 try "a job resumes although it has declared more than a node can grant" declares_all
 
+# A file in /dev/shm takes the memory before the recovery begins.
+full_home() {
+	local kills
+	needs_fail_points
+	trap 'lab sh n1 rm -rf /dev/shm/full /run/mosix-fail' EXIT
+	new_directory
+	job=$(here mosix-run -d -J "$name" -n n1 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c "import os, time
+memory = os.urandom(150 << 20)
+os.mkdir('ready')
+while not os.path.exists('stop'): time.sleep(0.05)")
+	wait_for 30 here test -e ready
+	wait_for 30 here mosixctl checkpoint "$job" saved
+	kills=$(oom_kills n1)
+	test_number daemon.recovery.restore pause n1
+	lose_guests n1
+	wait_for 20 fails lab sh n1 pgrep -x python3
+	lab sh n1 sh -c 'fallocate -l 400M /dev/shm/full && rm -r /run/mosix-fail'
+	wait_for 60 log_has n1 "Job $job is restored on n2"
+	here touch stop
+	here mosixctl wait "$job"
+	assert_match "$(fails here mosix-run --restore saved 2>&1)" 'does not have enough memory'
+	assert_eq "$(oom_kills n1)" "$kills" "OOM kills"
+}
+try "a home that lacks memory refuses a restore, and has its job recovered elsewhere" full_home
+
 seems_larger_than_node() { [ "$(job_field "$name" rss_bytes)" -gt $((512 << 20)) ]; }
 maps_one_file() {
 	local cpus

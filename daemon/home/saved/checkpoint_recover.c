@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "ckpt/criu/image_directory.h"
 #include "ckpt/movable/numbered_files.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -255,8 +256,11 @@ void recovery_await_node_for_child(struct job *root, Mosix__NodeInfo **cpu)
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 {
 	const bool is_cpu_refused = m->error && m->text && strstr(m->text, CPU_OWN_KIND);
+	const bool is_full = m->error && m->text && strstr(m->text, IMAGES_NO_MEMORY);
 	struct err e;
 
+	if (m->refused || is_full)
+		PUBLISH(j->d, place_refused, j->d, j->id, j->copy.node);
 	if (is_cpu_refused && may_recover(j) && return_to_saved_cpu(j)) {
 		err_set(&e, 0, "its recovery waits for another node than %s: %s",
 			node_title(j->d, j->copy.node), m->text);
@@ -266,7 +270,6 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 		job_send_kill(j);
 	} else if (m->refused) {
-		PUBLISH(j->d, place_refused, j->d, j->id, j->copy.node);
 		job_end(j, NULL, m->text);
 		/* A refusal does not count as a try: wait until a node takes the job. */
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
@@ -278,7 +281,8 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 			job_end(j, NULL, m->text);
 			j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 			job_send_kill(j);
-		} else if (m->text && strstr(m->text, "try again") && may_recover(j)) {
+		} else if ((is_full || (m->text && strstr(m->text, "try again"))) &&
+			   may_recover(j)) {
 			job_end(j, NULL, m->text); /* this counts as a try */
 			job_send_kill(j);
 		} else {
@@ -369,7 +373,7 @@ static uint32_t find_preferred_node(const struct job *j)
 	if (TEST_NUMBER("recovery/node", 0))
 		return (uint32_t)TEST_NUMBER("recovery/node", 0);
 	if (lost_on == j->d->config.self)
-		return j->d->admin.drain ? 0 : lost_on;
+		return j->d->admin.drain || strstr(j->end.reason, IMAGES_NO_MEMORY) ? 0 : lost_on;
 	return j->spec->lock && !j->checkpoints.lost_on ? lost_on : 0;
 }
 
