@@ -41,9 +41,11 @@ static const struct {
 	[RESOURCE_LOCKED_FILE] = {FOR(REFUSES, 0, REFUSES, REFUSES),
 		"{process} has locked a part of {file}: " LOCKED_MISMATCH ", so the job stays "
 		"until it has unlocked the file; " RENUMBER_ADVICE "."},
-	[RESOURCE_UPDATED_FILE] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES | VETOES),
+	[RESOURCE_UPDATED_FILE] = {FOR(DISCOURAGES, 0, VETOES, DISCOURAGES | VETOES),
 		"{process} has {file} open for update, and a move would change its device and "
 		"inode numbers, so balancing leaves the job where it is; " RENUMBER_ADVICE ".",
+		.veto = "{process} has {file} open for update, and a resume may change its device "
+			"and inode numbers; " RENUMBER_ADVICE,
 		.tie = "has {held} open for update; close it, or see " RENUMBER_OPTION},
 	[RESOURCE_SHARED_FILE] = {ALWAYS(REFUSES), "{detail}"},
 	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES | FAMILY_DELAYS, 0, 0, 0),

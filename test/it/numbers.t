@@ -322,9 +322,11 @@ try "a job moves while it keeps starting programs" many_starts
 updates() { # OPTIONS WARNINGS
 	start "-n n1 $1" 'data = open("data", "w+")' pass
 	[ -z "$1" ] || explains 'has /.*/data open for update.*balancing leaves'
+	[ -z "$1" ] || refused 'has /.*/data open for update, and a resume' mosixctl park "$job"
 	wait_for 20 here sh -c "mosixctl migrate $job n2 2>told"
+	[ -n "$1" ] || { wait_for 20 here mosixctl park "$job" && here mosixctl continue "$job"; }
 	ends_with 1 ''
 	assert_eq "$(here grep -c 'data open for update' told)" "$2"
 }
-try "without a tether, balancing spares a job with a file open for update, and migrate warns" updates --no-tether 1
+try "without a tether, balancing and parking spare a job with a file open for update, and migrate warns" updates --no-tether 1
 try "with one, it does not" updates '' 0

@@ -221,7 +221,7 @@ static const struct sample {
 	{make_write_lock, {D, 0, V, D | V}, "/file, which it has open twice, in process"},
 	{make_directory_lock, {D, 0, V, D | V}, "it holds a lock on the directory /tmp/"},
 	{make_walk, {D, D, D, D}, ", whose device differs on another node, in process"},
-	{make_updated_file, {B, 0, 0, B | V}, ") open for update; close it"},
+	{make_updated_file, {B, 0, V, B | V}, ") open for update; close it"},
 	{make_partial_lock, {R, 0, R | V, R | V}, "has locked a part of /tmp/"},
 	{make_unread_event, {R, R | D, R | D, R}, "it has unread inotify events"},
 	{make_name_watch, {B, 0, 0, B}, "watches for new files"},
