@@ -25,6 +25,7 @@
 #include "common/array.h"
 #include "job/carried/filter_words.h"
 #include "job/container/descriptor_spec.h"
+#include "job/cpus/home_cpus.h"
 #include "job/guest/tether/shared_input.h"
 
 #define APPEND(to, count, part) \
@@ -91,6 +92,12 @@ static const struct sock_filter stand_ins[] = {
 static const struct sock_filter accepts[] = {
 	SKIP(BPF_JEQ, SYS_accept, 1, 0),
 	SKIP(BPF_JEQ, SYS_accept4, 0, 1),
+	HOLD,
+};
+
+static const struct sock_filter affinities[] = {
+	SKIP(BPF_JEQ, SYS_sched_getaffinity, 1, 0),
+	SKIP(BPF_JEQ, SYS_sched_setaffinity, 0, 1),
 	HOLD,
 };
 
@@ -282,6 +289,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, stand_ins);
 	if (holds_sharing && job_copy_carries(c))
 		APPEND(ret, count, accepts);
+	if (is_away && home_cpus_differ_in_set(spec))
+		APPEND(ret, count, affinities);
 	if (!is_away && spec->automatic)
 		APPEND(ret, count, new_programs);
 	if (c->view.token)

@@ -36,6 +36,7 @@
 #include "common/time_budget.h"
 #include "job/carried/stand_in.h"
 #include "job/container/job_spec.h"
+#include "job/guest/tether/affinity_calls.h"
 #include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/fd_paths.h"
 #include "job/guest/tether/kills.h"
@@ -547,6 +548,12 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 			     "passes a descriptor, credentials or urgent data through a socket");
 	} else if (call->number == SYS_ptrace || call->number == SYS_personality) {
 		judge_tracer(&t);
+	} else if (call->number == SYS_sched_getaffinity || call->number == SYS_sched_setaffinity) {
+		if (affinity_call_make(c, call, &t.verdict->result))
+			t.verdict->kind = VERDICT_DONE;
+		else
+			pull(&t, "needs the CPUs of its home for sched_%saffinity()",
+			     call->number == SYS_sched_getaffinity ? "get" : "set");
 	} else if (tether_is_ipc_call(call->number)) {
 		pull(&t, "uses System V IPC");
 	} else {

@@ -204,7 +204,7 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 	if (c->verdict.kind == VERDICT_GO_ON || c->verdict.kind == VERDICT_LEADS)
 		let_go_on(t, c);
 	else if (c->verdict.kind == VERDICT_DONE)
-		(void)call_queue_answer(&t->queue, c, 0, 0);
+		(void)call_queue_answer(&t->queue, c, c->verdict.result, 0);
 	else if (c->verdict.kind == VERDICT_REFUSED)
 		refuse_mapping(t, c);
 }
