@@ -42,7 +42,7 @@ executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/descriptors
 )
 
 # Loaded into Python, which has no sanitizer's runtime.
-shared_module('mosix-far', 'split/far_library.c', 'split/home_cpus.c', 'split/own_semaphore.c',
+shared_module('mosix-far', 'split/far_library.c', 'split/own_semaphore.c', 'split/wide_count.c',
   gnu_symbol_visibility: 'hidden',
   name_prefix: '',
   c_args: job_args,

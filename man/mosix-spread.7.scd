@@ -19,12 +19,12 @@ has no free CPU. The job that you start is the _parent job_. A process that leav
 job, and a deputy keeps its process ID and its place among its relatives. Together they are a
 _family_.
 
-Programs still see the CPUs of one node, so tell them how many tasks to run. *mosixctl nproc* prints
+Programs see only the CPUs of home, so tell them how many tasks to run. *mosixctl nproc* prints
 that number, and *--wide* tells many programs for you. The threads of a process
 stay together.
 
-On every node, Python, R's *detectCores()*, *nproc*(1) and *getconf*(1) count the CPUs of home. Other programs and
-libraries count those of their node, so pass them the number by which you divide work.
+Every program counts those CPUs on every node, and by default starts that many threads. So relatives can divide
+their work by that count.
 
 *mosixctl ps --tree* lists the children.
 Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the parent job reach the whole family. The
@@ -66,8 +66,8 @@ In every process of the job, on every node, Python and R give the width as their
 *cpu_count()* of os, multiprocessing, joblib and psutil, and up to 120 for *detectCores()* and *availableCores()*.
 So a pool of that many threads is too large, and so is such a pool in each worker.
 
-*nproc*(1) and *os.sched_getaffinity()* still describe home, as under *taskset*(1). Pools of threads
-keep the size of a node by default, but *rustc* may use cargo's idle slots for threads.
+All other programs, *nproc*(1) and *os.sched_getaffinity()* still count the CPUs of home. So pools of threads
+keep their size by default, but *rustc* may use cargo's idle slots for threads.
 
 The job gets no variable of these programs, so a default such as *PYTHONPATH ?=* in a makefile holds. Only a
 build or test tool gets its own, such as GOFLAGS for *go*, and passes it on to the programs that it starts. So
@@ -130,7 +130,8 @@ writing. The same holds when it uses System V IPC, a named pipe, UDP on localhos
 If it cannot come, its deputy says so. A child that polls a pipe with other readers comes home too,
 unless it uses *flock*(2).
 
-A child also comes home when it opens a named semaphore. Python stays away with the locks that it
+A child also comes home when it binds itself to CPUs that its node lacks, or opens a named semaphore.
+Python stays away with the locks that it
 creates for the start method _fork_, and a worker with up to 64 locks that its pool passes to
 it. Opening a further lock of its pool fails, with a message.
 
@@ -247,6 +248,8 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
 - _/proc_ shows a child only its own processes, and shows the parent job a deputy. For Python,
   _/proc/PID/environ_ may have further variables, such as LD_PRELOAD. A Python that a child starts
   prints the warnings of *ld.so*(8) twice.
+- On a node with other CPUs than home, _/proc/stat_ stands still, and _/sys_ shows no caches or frequencies.
+  *sched_getcpu*(3) and _/proc/PID/status_ give the node's numbers of CPUs.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A shared file on standard input may look like a pipe, but *lseek*(2) works on it.
 - A child's output reaches a pipe before its exit, its signals and its unlocks, but maybe after its later changes
@@ -259,7 +262,8 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   seconds, with a warning. A writer that closes the file sooner can go unnoticed (see
   *mosix-consistency*(7)).
 - The rare EINTR that *mosix*(7) describes can also hit a child's *open*(2) with O_RDWR or
-  O_NONBLOCK, its *read*(2) of descriptor 0 if it has shared input, its *accept*(2), its calls on the
+  O_NONBLOCK, its *read*(2) of descriptor 0 if it has shared input, its *accept*(2), its
+  *sched_getaffinity*(2) on a node with other CPUs than home, its calls on the
   number of an inherited descriptor, and a *kill*(2) with SIGKILL in
   the parent job. While a child has inherited descriptors, it can also hit *readlink*(2), *statfs*(2)
   and the calls that change a file's mode, owner or times.

@@ -55,10 +55,7 @@ enum far_op {
 	FAR_VALUE,
 	FAR_POLL, /* for input. Returns the events, or fails with EBADF unless that is on demand. */
 	FAR_OPEN, /* takes the name of an existing semaphore in three words, and returns a key */
-	FAR_COUNT, /* takes an enum far_count, and returns that number of CPUs at home */
 };
-
-enum far_count { FAR_COUNT_ALLOWED, FAR_COUNT_ONLINE, FAR_COUNT_CONFIGURED, _FAR_COUNT_MAX };
 
 /* True for an entry of the environment that loads the library. */
 static inline bool far_is_preload(const char *variable)

@@ -173,7 +173,6 @@ enum link_call {
 	LINK_CALL_CHMOD,
 	LINK_CALL_CHOWN, /* user and group, or UINT32_MAX */
 	LINK_CALL_TOUCH, /* seconds and nanoseconds of the modification, as for futimens() */
-	LINK_CALL_COUNT, /* FAR_COUNT, which concerns no file */
 };
 
 #define LINK_MODE_SHIFT 51

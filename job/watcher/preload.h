@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Makes Python load mosix-far.so (ckpt/process/far_semaphore.h), because the workers of its pools
- * share semaphores. R, nproc and getconf load it for home's counts of CPUs. The process gets a
- * further LD_PRELOAD at the end of its environment, which the library removes again: no program
- * sees it, and no other one loads the library.
+ * share semaphores. Under --wide, R loads it too. The process gets a further LD_PRELOAD at the end
+ * of its environment, which the library removes again: no program sees it, and no other one loads
+ * the library.
  */
 #ifndef MOSIX_JOB_WATCHER_PRELOAD_H
 #define MOSIX_JOB_WATCHER_PRELOAD_H
@@ -15,7 +15,7 @@
 
 /* The next three look into the job's files, so the caller must be the job's user. */
 
-/* True if the process is such a program, and can load the library. */
+/* True if the process is such a Python or R, and can load the library. */
 bool preload_applies(pid_t pid);
 /* Writes that variable. Returns false if the library does not apply. */
 bool preload_make_variable(pid_t pid, char ret[PATH_MAX]);

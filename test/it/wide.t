@@ -157,39 +157,103 @@ cpus_of_n2() {
 		systemctl daemon-reload; systemctl restart mosixd' sh "$1"
 }
 n2_counts() { [ "$(here mosix-run -n n2 nproc)" = "$1" ]; }
-# Any single number is a list of one CPU.
-one_cpu_online() { lab sh n2 bash -c 'nsenter -m -t "$(pgrep -ox far)" mount -n --bind /sys/devices/system/cpu/{kernel_max,online}'; }
 
-unequal_nodes() {
-	local online
-	online=$(lab sh n1 getconf _NPROCESSORS_ONLN)
+# counter: prints a program for the shell that makes "count". That is static, and no name tells what it does.
+counter() {
+	cat <<-'SH'
+		cat >count.c <<'C'
+		#define _GNU_SOURCE
+		#include <pthread.h>
+		#include <stdio.h>
+		#include <unistd.h>
+		static void *count(void *first) {
+			cpu_set_t own, other;
+			if (sched_getaffinity(0, sizeof(own), &own) || pthread_getaffinity_np(*(pthread_t *)first, sizeof(other), &other)) _exit(1);
+			printf("%d,%d,%ld,%ld\n", CPU_COUNT(&own), CPU_COUNT(&other), sysconf(_SC_NPROCESSORS_ONLN), sysconf(_SC_NPROCESSORS_CONF));
+			return NULL;
+		}
+		int main(void) { pthread_t first = pthread_self(), t; return pthread_create(&t, NULL, count, &first) || pthread_join(t, NULL); }
+		C
+		cc -static -pthread -o .bin/count count.c
+	SH
+}
+
+with_small_n2() {
 	requires "needs two CPUs" test "$cpus" -gt 1
 	on_exit "cpus_of_n2 ''"
 	cpus_of_n2 "$(lab sh n2 python3 -c 'import os; print(min(os.sched_getaffinity(0)))')"
 	wait_for 30 n2_counts 1
 	wait_for 30 has_width $(($(here mosixctl nproc) / 2))
-	wait_for 60 one_cpu_online &
-	assert_eq "$(family <<-'SH' | xargs
-		cat >count.py <<'PY'
-		import os
-		cpus = os.sched_getaffinity(0)
-		os.sched_setaffinity(0, {max(cpus)})
-		print(len(cpus), os.cpu_count())
-		PY
-		program far <<'FAR'
-		until grep -q cpu/online /proc/mounts; do sleep 0.02; done
-		where; env -i /usr/bin/nproc; (ulimit -n 100; getconf _NPROCESSORS_ONLN); python3 count.py
-		FAR
+}
+
+unequal_nodes() {
+	local all
+	all=$cpus,$cpus,$(lab sh n1 getconf _NPROCESSORS_ONLN),$(lab sh n1 getconf _NPROCESSORS_CONF)
+	with_small_n2
+	assert_eq "$(family <<-SH | xargs
+		$(counter)
+		mosix-run --spread --on n2 --send count bash -c 'count; exit'
+		program far <<<'count; env -i /usr/bin/nproc; taskset -c 1000 true 2>/dev/null || where'
 		mosix-run --spread --on n2 --send far bash -c 'far; exit'
 		cat >forks.py <<'PY'
 		import multiprocessing as m, os
+		def is_away(): return " / fuse" in open("/proc/mounts").read()
 		def count(_):
-		    while " / fuse" not in open("/proc/mounts").read(): sum(range(1000000))
-		    return len(os.sched_getaffinity(0))
-		with m.get_context("fork").Pool(1) as pool: print(*pool.map(count, [0]))
+		    while not is_away(): sum(range(1000000))
+		    cpus = os.sched_getaffinity(0)
+		    os.sched_setaffinity(0, cpus)
+		    print(len(cpus), "away" if is_away() else "home", flush=True)
+		    os.sched_setaffinity(0, {max(cpus)})
+		    print(len(os.sched_getaffinity(0)), "away" if is_away() else "home", flush=True)
+		with m.get_context("fork").Pool(1) as pool: pool.map(count, [0])
 		PY
 		mosix-run --spread --on n2 python3 forks.py
 	SH
-	)" "away $cpus $online $cpus $online $cpus"
+	)" "$all $all $cpus away $cpus away 1 home"
 }
-try "a child on a node with other CPUs counts those of home" unequal_nodes
+try "any program counts home's CPUs on a smaller node, and comes home for a CPU that it lacks there" unequal_nodes
+
+larger_node() {
+	local last
+	requires "needs two CPUs" test "$cpus" -gt 1
+	last=$(lab sh n1 python3 -c 'import os; print(max(os.sched_getaffinity(0)))')
+	assert_eq "$(family <<-SH | xargs
+		program far <<<'nproc; taskset -c $last sh -c "taskset -cp \$\$ | sed s/.*://"; grep -c system/cpu /proc/mounts; where'
+		taskset -c $last mosix-run --spread --on n3 --send far bash -c 'far; exit'
+	SH
+	)" "1 $last 0 away"
+}
+try "on a larger node it has the set of CPUs that its family has at home; equal files stay as they are" larger_node
+
+# Only mosixd sees this list; the parent job has a /sys of its own.
+home_has_cpus() {
+	on_exit "lab sh n1 systemctl restart mosixd"
+	lab sh n1 bash -ec 'echo "$1" >/run/cpus; cd /sys/devices/system/cpu
+		for list in online possible; do nsenter -m -t "$(systemctl show -P MainPID mosixd)" mount -n --bind /run/cpus "$PWD/$list"; done' sh "$1"
+	on_exit "lab sh n1 bash -c 'nsenter -m -t \$(systemctl show -P MainPID mosixd) umount -n /sys/devices/system/cpu/{online,possible}'"
+}
+
+files_of_home() {
+	home_has_cpus 0-298,300
+	assert_eq "$(family <<-'SH' | xargs
+		program counts <<'FAR'
+		getconf _NPROCESSORS_ONLN; getconf _NPROCESSORS_CONF; grep -c ^processor /proc/cpuinfo; grep -c '^cpu[0-9]' /proc/stat
+		lscpu -p | grep -vc '^#'; where
+		FAR
+		program far <<<'counts; LIBMOUNT_FORCE_MOUNT2=always unshare -rpfn --mount-proc mount -rt sysfs sys /sys && echo sandbox'
+		mosix-run --spread --on n3 --send far bash -c 'far; exit'
+		cat >forks.py <<'PY'
+		import os
+		if os.fork() == 0:
+		    while " / fuse" not in open("/proc/mounts").read(): sum(range(1000000))
+		    os.system("counts")
+		    held = [open(name) for name in ("/proc/cpuinfo", "/sys/devices/system/cpu/online")]
+		    os.system("ipcrm -q $(ipcmk -Q | tr -dc 0-9); where; grep -c -e cpuinfo -e system/cpu /proc/mounts")
+		else:
+		    os.wait()
+		PY
+		mosix-run --spread --on n3 python3 forks.py
+	SH
+	)" "300 300 300 300 300 away sandbox 300 300 300 300 300 away home 0"
+}
+try "the kernel's files show a child the CPUs of home, from its start or its move until it comes home" files_of_home

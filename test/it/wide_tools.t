@@ -99,19 +99,6 @@ with_r() {
 }
 try "R" with_r
 
-r_away() {
-	local online
-	online=$(lab sh n1 getconf _NPROCESSORS_ONLN)
-	gives "away $online" <<-'SH'
-		program thousand <<<'echo 1000'
-		mkdir other; ln -s ../.bin/thousand other/grep # with which R reads /proc/cpuinfo
-		echo 'writeLines(paste(parallel::detectCores()))' >count.R
-		program far <<<'where; PATH=$PWD/other:$PATH Rscript count.R'
-		mosix-run --spread --on n2 --send far bash -c 'far; exit'
-	SH
-}
-try "without --wide, R counts the CPUs of home on any node" r_away
-
 with_cargo() {
 	gives "$n" <<-'SH'
 		cargo init -q --vcs none --lib --name crate1

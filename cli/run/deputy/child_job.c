@@ -14,7 +14,6 @@
 #include "cli/run/family/semaphores.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/system/cpu_mask.h"
 
 #define RETRY_USEC 10000
 #define STALLED_MS 200 /* a reader that takes nothing for this long may be waiting for the job */
@@ -200,15 +199,6 @@ static int64_t call_stream(const struct child_job *c, enum link_call call, const
 	return r < 0 ? -errno : r;
 }
 
-static int64_t count_cpus(uint64_t which)
-{
-	struct cpu_mask allowed = {0};
-
-	if (which == FAR_COUNT_ALLOWED)
-		return cpu_mask_get(0, &allowed) < 0 ? 0 : cpu_mask_count(&allowed);
-	return sysconf(which == FAR_COUNT_ONLINE ? _SC_NPROCESSORS_ONLN : _SC_NPROCESSORS_CONF);
-}
-
 static int make_call(struct child_job *c, enum link_call call, const uint8_t *body)
 {
 	const uint64_t args[LINK_CALL_WORDS] = {le_get64(body), le_get64(body + 8),
@@ -219,8 +209,6 @@ static int make_call(struct child_job *c, enum link_call call, const uint8_t *bo
 
 	if (call == LINK_CALL_OPEN)
 		r = open_semaphore(c, (const char *)body);
-	else if (call == LINK_CALL_COUNT)
-		r = count_cpus(args[0]);
 	else if (call < LINK_CALL_POLL)
 		r = call_semaphore(c, call, args, ms);
 	else

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Gives R's pools of processes the default size $MOSIX_WIDE, under mosix-run --wide.
 # Programs divide their work by the count of CPUs, so that is $MOSIX_WIDE_COUNT in every process, on every node.
-# In other families it is the count of home.
 # R reads the file that $R_TESTS names before any profile, also with --vanilla.
 local(envir = new.env(parent = baseenv()), {
 	width <- strtoi(Sys.getenv("MOSIX_WIDE"), 10L)
@@ -53,12 +52,6 @@ local(envir = new.env(parent = baseenv()), {
 		})
 	}
 
-	# R reads the node's /proc/cpuinfo. mosix-far.so makes getconf ask home.
-	count_at_home <- function(cores, ...) {
-		if (is.na(cores) || !file.exists("/usr/bin/getconf")) return(cores)
-		as.integer(system("/usr/bin/getconf _NPROCESSORS_ONLN", intern = TRUE))
-	}
-
 	# availableCores() takes the least result of its methods, so those that measure this node must go.
 	adapt_parallelly <- function(...) {
 		methods <- eval(formals(parallelly::availableCores)$methods, asNamespace("parallelly"))
@@ -75,7 +68,5 @@ local(envir = new.env(parent = baseenv()), {
 	if (isTRUE(count >= 1L)) {
 		setHook(packageEvent("parallel", "onLoad"), adapt_parallel)
 		setHook(packageEvent("parallelly", "onLoad"), adapt_parallelly)
-	} else {
-		setHook(packageEvent("parallel", "onLoad"), function(...) after("parallel", "detectCores", count_at_home))
 	}
 })

@@ -53,10 +53,6 @@ bool deputy_call_translate(const struct shared_input *input, const struct held_c
 		return likeness_has_same_rights(call->tid, input->copy->init,
 						input->copy->spec->uid);
 	}
-	if (call->number == FAR_CALL && a[0] == FAR_COUNT) {
-		*ret = (struct deputy_call){LINK_CALL_COUNT, {a[1]}};
-		return true;
-	}
 	if (call->number == FAR_CALL && a[0] != FAR_POLL) {
 		*ret = (struct deputy_call){(enum link_call)a[0],
 					    {a[1], a[2], find_written(stdio, call->tid, a[3])}};
