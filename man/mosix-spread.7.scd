@@ -70,8 +70,8 @@ All other programs, *nproc*(1) and *os.sched_getaffinity()* still count the CPUs
 keep their size by default, but *rustc* may use cargo's idle slots for threads.
 
 The job gets no variable of these programs, so a default such as *PYTHONPATH ?=* in a makefile holds. Only a
-build or test tool gets its own, such as GOFLAGS for *go*, and passes it on to the programs that it starts. So
-*go generate*, *go run* and *go tool* get none.
+build or test tool gets its own, such as CARGO_BUILD_JOBS for *cargo*, and passes that number on to the programs that
+it starts. *go* gets the argument *-p* instead.
 
 Only the outermost pool is wide by default. Pools of Python and R get the size of a node in a process that *multiprocessing* has
 started, below an R that has loaded *parallel*, and in a task of pytest, ctest, meson, cargo, *make -j* or

@@ -26,8 +26,10 @@
 #include "job/watcher/wide_variables.h"
 
 #define VARIABLE "LD_PRELOAD="
+#define GO_FLAGS "GOFLAGS="
 #define WORDS_MAX 8192 /* the kernel has left twice as many below the stack pointer */
 #define ENVIRONMENT_MAX (1u << 20)
+#define AS_VARIABLE 0
 #define STACK_GAP 1024 /* bytes below the stack pointer that the process or its tracer may use */
 
 /* The library may not suit another C library than the system's. */
@@ -123,8 +125,11 @@ bool preload_make_variable(pid_t pid, char ret[PATH_MAX])
 	return preload_applies(pid) && make_variable(pid, ret);
 }
 
-/* The stack holds argc, argv and envp, each ended by 0, and then pairs up to one with AT_NULL. */
-static void add_variable(pid_t pid, const char *variable)
+/*
+ * Makes @word the argument with the number @argument, or with AS_VARIABLE the last variable.
+ * The stack holds argc, argv and envp, each ended by 0, and then pairs up to one with AT_NULL.
+ */
+static void add_word(pid_t pid, const char *word, size_t argument)
 {
 	_cleanup_fd_ int memory = open(proc_path(pid, "mem").s, O_RDWR | O_CLOEXEC);
 	uint64_t words[WORDS_MAX] = {0}, text;
@@ -138,32 +143,71 @@ static void add_variable(pid_t pid, const char *variable)
 		;
 	for (end = last + 3; end < WORDS_MAX && words[end - 2] != AT_NULL; end += 2)
 		;
-	if (end >= WORDS_MAX)
+	if (end >= WORDS_MAX || argument > words[0])
 		return;
-	text = regs.rsp - strlen(variable) - 1;
+	if (argument != AS_VARIABLE) {
+		last = argument + 1;
+		words[0]++;
+	}
+	text = regs.rsp - strlen(word) - 1;
 	memmove(&words[last + 1], &words[last], (end++ - last) * sizeof(*words));
 	words[last] = text;
 	regs.rsp = (text - end * sizeof(*words)) & ~UINT64_C(15);
-	if (fd_pwrite_full(memory, variable, strlen(variable) + 1, text) == 0 &&
+	if (fd_pwrite_full(memory, word, strlen(word) + 1, text) == 0 &&
 	    fd_pwrite_full(memory, words, end * sizeof(*words), regs.rsp) == 0)
 		(void)thread_set_regs(pid, &regs);
 }
 
-/* Such a command would pass GOFLAGS on to the user's programs, and so to their makefiles. */
-static bool runs_programs(pid_t pid)
+/* Another program may have that name, but lacks the tools beside it. */
+static bool is_go_command(pid_t pid)
 {
-	static const char *const commands[] = {"generate", "run", "tool", NULL};
-	_cleanup_free_ char *words = NULL;
-	size_t len;
+	_cleanup_fd_ int root = open_root(pid), tools = -1;
+	char exe[PATH_MAX] = "", path[2 * PATH_MAX];
 
-	if (file_read_at(AT_FDCWD, proc_path(pid, "cmdline").s, ENVIRONMENT_MAX, &words, &len) < 0)
-		return true;
-	for (const char *word = words, *last = ""; word < words + len; word += strlen(word) + 1) {
-		if (*last != '-' && word_list_has(commands, word))
-			return true;
-		last = word;
+	if (readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) <= 0)
+		return false;
+	snprintf(path, sizeof(path), "%.*s../pkg/tool", (int)(basename(exe) - exe), exe);
+	tools = open_resolved(root, path, O_PATH | O_DIRECTORY, RESOLVE_IN_ROOT);
+	return tools >= 0;
+}
+
+/* Returns the first place for a flag: after a command that builds, and after -C. Else 0. */
+static size_t find_place_of_go_flag(pid_t pid)
+{
+	static const char *const commands[] = {"build", "generate", "install", "run",
+					       "test",  "vet",      NULL};
+	_cleanup_free_ char *words = NULL;
+	bool has_command = false, is_directory = true; /* argv[0] is skipped like one */
+	size_t len, place = 0;
+
+	if (!is_go_command(pid) ||
+	    file_read_at(AT_FDCWD, proc_path(pid, "cmdline").s, ENVIRONMENT_MAX, &words, &len) < 0)
+		return 0;
+	for (const char *word = words; word < words + len; word += strlen(word) + 1, place++) {
+		const char *flag = word + strspn(word, "-");
+
+		if (is_directory)
+			is_directory = false;
+		else if (flag > word && strcspn(flag, "=") == 1 && *flag == 'C')
+			is_directory = !flag[1];
+		else if (!has_command && word_list_has(commands, word))
+			has_command = true;
+		else
+			break;
 	}
-	return false;
+	return has_command && !is_directory ? place : 0;
+}
+
+/* go would pass GOFLAGS on to tests and generators, and so to their makefiles. */
+static void give_to_tool(pid_t pid, const char *entry)
+{
+	const bool is_for_go = strncmp(entry, GO_FLAGS, strlen(GO_FLAGS)) == 0;
+	const size_t place = is_for_go ? find_place_of_go_flag(pid) : 0;
+
+	if (place)
+		add_word(pid, entry + strlen(GO_FLAGS), place);
+	else if (!is_for_go)
+		add_word(pid, entry, AS_VARIABLE);
 }
 
 /* Adds the entry of WIDE_ADDED that begins with @prefix, unless the process has that variable. */
@@ -177,7 +221,7 @@ static void add_pool_size(pid_t pid, const char *prefix)
 	rest = environment_find(&e, WIDE_ADDED "=");
 	for (const char *entry; (entry = strsep(&rest, ":"));)
 		if (strncmp(entry, prefix, strlen(prefix)) == 0 && strlen(entry) < NAME_MAX) {
-			add_variable(pid, entry);
+			give_to_tool(pid, entry);
 			return;
 		}
 }
@@ -188,20 +232,18 @@ void preload_add_variables(pid_t pid)
 		const char *name, *prefix;
 	} tools[] = {
 		{"cargo\n", "CARGO_BUILD_JOBS="},     {"cmake\n", "CMAKE_BUILD_PARALLEL_LEVEL="},
-		{"ctest\n", "CTEST_PARALLEL_LEVEL="}, {"go\n", "GOFLAGS="},
+		{"ctest\n", "CTEST_PARALLEL_LEVEL="}, {"go\n", GO_FLAGS},
 		{"meson\n", "MESON_NUM_PROCESSES="},
 	};
 	_cleanup_free_ char *name = NULL;
 	char variable[PATH_MAX];
 
 	(void)proc_read(pid, "comm", &name);
-	if (name && strcmp(name, "go\n") == 0 && runs_programs(pid))
-		return;
 	for (size_t i = 0; name && i < ARRAY_SIZE(tools); i++)
 		if (strcmp(name, tools[i].name) == 0)
 			add_pool_size(pid, tools[i].prefix);
 	if (preload_make_variable(pid, variable))
-		add_variable(pid, variable);
+		add_word(pid, variable, AS_VARIABLE);
 }
 
 /* ------------------------------------------------------------------ a second execve() */

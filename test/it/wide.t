@@ -79,15 +79,27 @@ one_count() {
 }
 try "each Python of the job counts the same CPUs, however it asks and whoever has started it" one_count
 
+# Prints the lines that make a go which shows its arguments and its GOFLAGS.
+mock_go() {
+	cat <<-'SH'
+		mkdir -p pkg/tool
+		cc -xc -o .bin/go - <<'C'
+		#include <stdio.h>
+		#include <stdlib.h>
+		int main(int count, char **words) { while (*++words) printf("%s ", *words); puts(getenv("GOFLAGS") ?: "none"); }
+		C
+	SH
+}
+
 defaults() {
-	assert_eq "$(family <<-'SH'
-		program go <<<'echo "go has $GOFLAGS"'
-		printf '%s\n' 'export PYTHONPATH ?= src' 'GOFLAGS ?= -tags=mine' 'all: ; @echo $(GOFLAGS); go; go generate; python3 -m mine' >Makefile
+	assert_eq "$({ mock_go; cat; } <<-'SH' | family
+		printf '%s\n' 'export PYTHONPATH ?= src' 'GOFLAGS ?= -tags=mine' 'all: ; @echo $(GOFLAGS); go test -p 2; go -C test run x; go build -C=x; go env; python3 -m mine' >Makefile
 		mkdir src; echo 'import os; print(os.environ["PYTHONPATH"], os.cpu_count())' >src/mine.py
 		MOSIX_WIDE=7 mosix-run --wide python3 -c 'import os; os.system("make")'
 		diff <(mosix-run --spread env) <(mosix-run --wide env) | grep '^[<>]' | grep -v '^> MOSIX_WIDE' || true
+		rmdir pkg/tool; mosix-run --wide sh -c 'go test; exit'
 	SH
-	)" $'-tags=mine\ngo has -p=7\ngo has \nsrc 7'
+	)" $'-tags=mine\ntest -p=7 -p 2 none\n-C test run -p=7 x none\nbuild -C=x -p=7 none\nenv none\nsrc 7\ntest none'
 }
 try "the job has no variables of other programs, so the defaults of a makefile hold" defaults
 
@@ -107,12 +119,11 @@ own_python() {
 try "the user's count of CPUs wins, and the user's sitecustomize runs" own_python
 
 own_settings() {
-	assert_eq "$(family <<-'SH'
+	assert_eq "$({ mock_go; cat; } <<-'SH' | family
 		export MOSIX_WIDE=7 HOME=$PWD/home
 		program cargo <<<'printf %s, "$CARGO_BUILD_JOBS"'
 		program cmake <<<'printf %s, "$CMAKE_BUILD_PARALLEL_LEVEL"'
-		program go <<<'echo "$GOFLAGS"'
-		show() { mosix-run --wide sh -c 'cargo; cmake; go'; }
+		show() { mosix-run --wide sh -c 'cargo; cmake; go build; exit'; }
 		mkdir -p .cargo home/.config/go project && cd project
 		printf '[build]\n# jobs = 2\n' >../.cargo/config.toml
 		mkfifo ../.cargo/config
@@ -123,7 +134,7 @@ own_settings() {
 		echo GOFLAGS=-v >~/.config/go/env
 		show
 	SH
-	)" $'7,7,-p=7\n2,,-v\n,,'
+	)" $'7,7,build -p=7 none\n2,,build -v\n,,build none'
 }
 try "the user's variables and files of settings win" own_settings
 

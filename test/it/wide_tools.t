@@ -133,13 +133,16 @@ with_meson() {
 try "meson test" with_meson
 
 with_go() {
-	gives "$n" <<-'SH'
+	gives "$n -tags=mine" <<-'SH'
 		export GOCACHE=$PWD/.cache GOPROXY=off GOTOOLCHAIN=local
 		printf 'module parts\ngo 1.24\n' >go.mod
 		for part in $(seq -f part%g $n); do mkdir $part && echo "package $part" >$part/empty.go; done
 		program tool <<<'[[ $* != *empty.go* ]] || meet; exec "$@"'
 		wide go build -toolexec tool ./...
 		wc -l <sizes
+		printf '%s\n' 'GOFLAGS ?= -tags=mine' 'all: ; @echo $(GOFLAGS) >flags' >part1/Makefile
+		printf '%s\n' 'package part1' '//go:generate make' >part1/make.go
+		wide go generate -C part1 && cat part1/flags
 	SH
 }
-try "go build" with_go
+try "go build; a makefile below go keeps its GOFLAGS" with_go
