@@ -70,14 +70,11 @@ static char *environment_find(const struct environment *e, const char *prefix)
 static bool wants_library(pid_t pid)
 {
 	static const char *const pythons[] = {"python", "pypy", NULL};
-	_cleanup_(environment_done) struct environment e = {0};
 	char exe[PATH_MAX] = "";
 
 	if (readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) <= 0)
 		return false;
-	if (strcmp(basename(exe), "R") == 0)
-		return environment_read(&e, pid) && environment_find(&e, WIDE_COUNT "=");
-	return word_list_has_prefix_of(pythons, basename(exe));
+	return strcmp(basename(exe), "R") == 0 || word_list_has_prefix_of(pythons, basename(exe));
 }
 
 static bool suits_library(pid_t pid)

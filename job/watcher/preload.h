@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Makes Python load mosix-far.so (ckpt/process/far_semaphore.h), because the workers of its pools
- * share semaphores. Under --wide, R loads it too. The process gets a further LD_PRELOAD at the end
- * of its environment, which the library removes again: no program sees it, and no other one loads
- * the library.
+ * share semaphores. R loads it for cli/run/wide/wide.R. The process gets a further LD_PRELOAD at
+ * the end of its environment, which the library removes again: no program sees it, and no other one
+ * loads the library.
  */
 #ifndef MOSIX_JOB_WATCHER_PRELOAD_H
 #define MOSIX_JOB_WATCHER_PRELOAD_H

@@ -16,3 +16,22 @@ family() {
 		program where <<<"grep -q \" / fuse\" /proc/mounts && echo away || echo home"
 		eval "$0"' "$(cat)" 2>&1 </dev/null || echo "the script has ended with status $?"
 }
+
+# shellcheck disable=SC2016
+cpus_of_n2() {
+	lab sh n2 sh -ec 'mkdir -p /run/systemd/system/mosixd.service.d
+		printf "[Service]\nCPUAffinity=%s\n" "$1" >/run/systemd/system/mosixd.service.d/cpus.conf
+		systemctl daemon-reload; systemctl restart mosixd' sh "$1"
+}
+n2_counts() { [ "$(lab sh -u alice n1 mosix-run -n n2 nproc)" = "$1" ]; }
+# shellcheck disable=SC2016
+all_take_children() { lab sh -u alice n1 sh -c '[ "$(mosix-run --wide printenv MOSIX_WIDE)" = $(($(mosixctl nproc) / 2)) ]'; }
+
+# with_small_n2: gives the jobs on n2 one CPU, until the test file ends
+with_small_n2() {
+	requires "needs two CPUs" test "$(lab sh n1 nproc)" -gt 1
+	on_exit "cpus_of_n2 ''"
+	cpus_of_n2 "$(lab sh n2 python3 -c 'import os; print(min(os.sched_getaffinity(0)))')"
+	wait_for 30 n2_counts 1
+	wait_for 30 all_take_children
+}

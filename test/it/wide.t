@@ -162,13 +162,6 @@ two_segments() {
 }
 try "so does one whose code lies in two segments" two_segments
 
-cpus_of_n2() {
-	lab sh n2 sh -ec 'mkdir -p /run/systemd/system/mosixd.service.d
-		printf "[Service]\nCPUAffinity=%s\n" "$1" >/run/systemd/system/mosixd.service.d/cpus.conf
-		systemctl daemon-reload; systemctl restart mosixd' sh "$1"
-}
-n2_counts() { [ "$(here mosix-run -n n2 nproc)" = "$1" ]; }
-
 # counter: prints a program for the shell that makes "count". That is static, and no name tells what it does.
 counter() {
 	cat <<-'SH'
@@ -187,14 +180,6 @@ counter() {
 		C
 		cc -static -pthread -o .bin/count count.c
 	SH
-}
-
-with_small_n2() {
-	requires "needs two CPUs" test "$cpus" -gt 1
-	on_exit "cpus_of_n2 ''"
-	cpus_of_n2 "$(lab sh n2 python3 -c 'import os; print(min(os.sched_getaffinity(0)))')"
-	wait_for 30 n2_counts 1
-	wait_for 30 has_width $(($(here mosixctl nproc) / 2))
 }
 
 unequal_nodes() {

@@ -146,3 +146,13 @@ with_go() {
 	SH
 }
 try "go build; a makefile below go keeps its GOFLAGS" with_go
+
+r_away() {
+	with_small_n2
+	gives "away $cpus" <<-'SH'
+		echo 'writeLines(paste(parallelly::availableCores()))' >count.R
+		program far <<<'where; Rscript count.R'
+		mosix-run --spread --on n2 --send far bash -c 'far; exit'
+	SH
+}
+try "without --wide, R counts the CPUs of home on a smaller node" r_away

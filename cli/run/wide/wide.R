@@ -52,12 +52,16 @@ local(envir = new.env(parent = baseenv()), {
 		})
 	}
 
-	# availableCores() takes the least result of its methods, so those that measure this node must go.
-	adapt_parallelly <- function(...) {
+	# availableCores() takes the least result of its methods, so those that give another count must go.
+	drop_methods <- function(pattern) {
 		methods <- eval(formals(parallelly::availableCores)$methods, asNamespace("parallelly"))
 		if (is.null(getOption("parallelly.availableCores.methods"))) {
-			options(parallelly.availableCores.methods = grep("^(cgroups|nproc|/proc)", methods, value = TRUE, invert = TRUE))
+			options(parallelly.availableCores.methods = grep(pattern, methods, value = TRUE, invert = TRUE))
 		}
+	}
+
+	adapt_parallelly <- function(...) {
+		drop_methods("^(cgroups|nproc|/proc)")
 		after("parallelly", "availableCores", function(cores, caller) {
 			is_nested_plan <- caller == "future" && !(is_wide && Sys.getpid() == pid)
 			if (is_nested_plan) pmin(cores, node_cores(), na.rm = TRUE) else cores
@@ -68,5 +72,8 @@ local(envir = new.env(parent = baseenv()), {
 	if (isTRUE(count >= 1L)) {
 		setHook(packageEvent("parallel", "onLoad"), adapt_parallel)
 		setHook(packageEvent("parallelly", "onLoad"), adapt_parallelly)
+	} else {
+		# In any family, /proc/self/status has the CPUs of the node.
+		setHook(packageEvent("parallelly", "onLoad"), function(...) drop_methods("^/proc"))
 	}
 })
