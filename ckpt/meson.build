@@ -247,7 +247,7 @@ foreach name, sources : {
                               'preload/dump/hide_carried.c', 'preload/dump/read_limits.c',
                               'preload/dump/hide_relayed.c', 'preload/dump/interference.c'],
   'mosix-criu': paths + ['preload/restore/controlling_tty.c', 'preload/restore/freeze_guard.c',
-                         'preload/restore/file_watches.c',
+                         'preload/restore/file_watches.c', 'preload/restore/stop_signal.c',
                          'preload/restore/symlink_mounts.c', 'preload/restore/clock_offsets.c',
                          'preload/restore/zombie_status.c', 'preload/restore/late_descriptors.c',
                          'preload/restore/forked_areas.c', 'preload/restore/prepared_memory.c',

@@ -77,6 +77,7 @@ stays_until_continued() { # SIGNAL
 	send TSTP TERM
 	move
 	wait_for 10 is_stopped
+	assert_eq "$(process 'cut -d " " -f 52 "/proc/$pid/stat"')" "$(kill -l "$1")" "the signal that waitpid() would report"
 	send CONT
 	wait_for 10 job_ended waiter
 	assert_eq "$(lab sh n1 cat "$job_base/work/waiter/rc")" 143

@@ -53,10 +53,11 @@ int interference_edit_status(int fd, const char *path)
 	return fd < 0 ? -1 : fd;
 }
 
-/* A restore sends this signal. The process could take others before any stop signal but SIGSTOP. */
+/* criu refuses SIGTTIN and SIGTTOU at its first look. It saves the signal of its second. */
 void interference_edit_stop(pid_t tid, siginfo_t *si)
 {
-	if (has_collected || si->si_code >> 8 != PTRACE_EVENT_STOP || si->si_signo == SIGTRAP)
+	if (has_collected || si->si_code >> 8 != PTRACE_EVENT_STOP || si->si_signo == SIGTRAP ||
+	    tid == last_stopped)
 		return;
 	si->si_signo = SIGSTOP;
 	last_stopped = tid;
@@ -64,7 +65,9 @@ void interference_edit_stop(pid_t tid, siginfo_t *si)
 
 int kill(pid_t pid, int signal)
 {
-	return last_stopped && signal == SIGSTOP ? 0 : (int)syscall(SYS_kill, pid, signal);
+	const bool stops = signal == SIGSTOP || signal == SIGTSTP;
+
+	return last_stopped && stops ? 0 : (int)syscall(SYS_kill, pid, signal);
 }
 
 bool interference_admits(enum __ptrace_request request, pid_t tid)

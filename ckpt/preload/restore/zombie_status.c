@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "ckpt/preload/briefed.h"
+#include "ckpt/preload/restore/stop_signal.h"
 
 static int zombie_status = -1; /* in all other processes */
 
@@ -67,7 +68,7 @@ int kill(pid_t pid, int sig)
 		prepare_end();
 		sig = WTERMSIG(zombie_status);
 	}
-	return (int)syscall(SYS_kill, pid, sig);
+	return stop_signal_kill(pid, sig);
 }
 
 void exit(int status)
