@@ -163,7 +163,7 @@ also to the log.
 :  A move or restore lets the output go on, and drops the echo that was held back.
 |  Has a stopped child
 :  After a move or restore, the parent gets SIGCHLD again, and *waitpid*(2) with WUNTRACED reports the
-   stop again, always as one by SIGSTOP.
+   stop again. So balancing leaves such a job.
 |  Has a child that has just dumped core
 :  The child's status keeps the signal, but loses WCOREDUMP. The move warns.
 |  Watches a regular file with *epoll*(7), which is possible only away

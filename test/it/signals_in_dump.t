@@ -86,6 +86,16 @@ for signal in TSTP TTIN; do
 	try "a job that SIG$signal has stopped moves, and SIGTERM ends it only when it continues" stays_until_continued $signal
 done
 
+stopped_child_stays() {
+	start USR1
+	stop
+	assert_match "$(lab sh n1 mosixctl explain "$job")" 'is stopped, .* so balancing leaves the job'
+	send CONT
+	wait_for 10 is_waiting
+	assert_eq "$(lab sh n1 mosixctl explain "$job" | grep -c 'balancing leaves')" 0
+}
+try "balancing leaves a job that has a stopped child" stopped_child_stays
+
 poll_goes_on() { # ACTION
 	start USR1
 	stop
