@@ -133,6 +133,23 @@ without_library() {
 }
 try "if that cannot execute itself again, it runs on and comes home for its lock" without_library
 
+# The loader takes this program for the library. The fail point makes each patch repeat the held call.
+restarted_once() {
+	needs_fail_points
+	trap 'lab sh n2 rm -f /run/mosix-fail/ckpt.proc-mem' EXIT
+	test_number ckpt.proc-mem error n2
+	assert_eq "$(FAMILY_SECONDS=30 family <<-'SH'
+		cc -xc -o .bin/python-own -Wl,-soname,"$(find /usr/lib* -name mosix-far.so)" - <<'C'
+		#include <stdio.h>
+		int main(int count, char **words, char **variables) { while (*variables) puts(*variables++); }
+		C
+		program far <<<'python-own | grep -c ^LD_PRELOAD=; where'
+		mosix-run --spread --on n2 --send far sh -c 'far; :'
+	SH
+	)" $'1\naway'
+}
+try "it begins again only once, even if it still lacks the library" restarted_once
+
 # The filter kills at an execve() with any other address of the path, as those of online judges do.
 sandboxed() {
 	gives '0' <<-'PY'

@@ -387,12 +387,8 @@ static bool restart_python(struct caller *c)
 	struct preload_call call;
 	int r;
 
-	if (memo->restarted == pid) {
-		memo->restarted = 0;
-		return false;
-	}
-	if (!copy->spec->automatic || !job_copy_carries(copy) || !preload_is_missing(pid) ||
-	    likeness_has_sandbox(pid, copy->init, copy->spec->uid))
+	if (memo->restarted == pid || !copy->spec->automatic || !job_copy_carries(copy) ||
+	    !preload_is_missing(pid) || likeness_has_sandbox(pid, copy->init, copy->spec->uid))
 		return false;
 	r = traced_call_stop(&c->thread, copy->init);
 	if (r < 0)
@@ -422,6 +418,8 @@ static void serve_new_program(struct caller *c)
 		    change_memory(c, patch_glibc) == -EAGAIN)
 			return;
 	}
+	if (memo_of(c)->restarted == s->pid)
+		memo_of(c)->restarted = 0;
 	let_go_on(c, 0);
 }
 
