@@ -24,7 +24,8 @@ that number, and *--wide* tells many programs for you. The threads of a process
 stay together.
 
 Every program counts those CPUs on every node, and by default starts that many threads. So relatives can divide
-their work by that count.
+their work by that count. OpenMP and BLAS can be very slow with more threads than their node has CPUs, so set
+*OMP_NUM_THREADS* if you run several such programs at once.
 
 *mosixctl ps --tree* lists the children.
 Ctrl-C, Ctrl-Z, *mosixctl freeze* and the end of the parent job reach the whole family. The
@@ -249,7 +250,8 @@ as descriptor 1. A family that was restored with *--same-output* needs that opti
   _/proc/PID/environ_ may have further variables, such as LD_PRELOAD. A Python that a child starts
   prints the warnings of *ld.so*(8) twice.
 - On a node with other CPUs than home, _/proc/stat_ stands still, and _/sys_ shows no caches or frequencies.
-  *sched_getcpu*(3) and _/proc/PID/status_ give the node's numbers of CPUs.
+  *sched_getcpu*(3) and _/proc/PID/status_ give the node's numbers of CPUs. So *nproc --all* and other
+  counts of the possible CPUs include those of a larger node.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A shared file on standard input may look like a pipe, but *lseek*(2) works on it.
 - A child's output reaches a pipe before its exit, its signals and its unlocks, but maybe after its later changes

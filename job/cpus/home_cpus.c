@@ -83,11 +83,14 @@ void home_cpus_describe(Mosix__JobSpec *spec)
 		spec->home_cpus = msg_copy(&m.base);
 }
 
-static void unpack_cpus(const Mosix__HomeCpus *m, struct cpus *ret)
+/* sched_getcpu() gives this node's numbers, and arrays have a place for each possible CPU. */
+static void unpack_cpus(const Mosix__HomeCpus *m, const struct cpus *own, struct cpus *ret)
 {
 	size_t i = 0;
 
 	*ret = (struct cpus){home_cpus_mask(m->possible), {.cpus = home_cpus_mask(m->online)}};
+	CPU_MASK_EACH (cpu, &own->possible)
+		cpu_mask_add(&ret->possible, cpu);
 	CPU_MASK_EACH (cpu, &ret->online.cpus) {
 		const uint32_t core = i < m->n_cores ? m->cores[i++] : cpu;
 
@@ -113,7 +116,7 @@ bool home_cpus_differ_in_files(const Mosix__JobSpec *spec)
 	if (!spec->home_cpus)
 		return false;
 	own = read_own();
-	unpack_cpus(spec->home_cpus, &home);
+	unpack_cpus(spec->home_cpus, own, &home);
 	return !cpu_mask_is_equal(&own->possible, &home.possible) ||
 	       !cpu_mask_is_equal(&own->online.cpus, &home.online.cpus) ||
 	       memcmp(own->online.core, home.online.core, sizeof(home.online.core)) != 0;
@@ -170,6 +173,16 @@ static bool write_number(const char *name, unsigned int number)
 	return write_list(name, &m);
 }
 
+/* Linux shows such a set in both forms. */
+static bool write_set(const char *set, const struct cpu_mask *m, const struct cpus *home)
+{
+	char bits[64], list[64];
+
+	snprintf(bits, sizeof(bits), "topology/%s", set);
+	snprintf(list, sizeof(list), "topology/%s_list", set);
+	return write_bits(bits, m, home) && write_list(list, m);
+}
+
 static bool write_topology(const struct cpus *home, unsigned int cpu)
 {
 	const unsigned int core = home->online.core[cpu];
@@ -180,19 +193,27 @@ static bool write_topology(const struct cpus *home, unsigned int cpu)
 			cpu_mask_add(&threads, other);
 	return mkdir("topology", 0555) == 0 && write_number("topology/core_id", core) &&
 	       write_number("topology/physical_package_id", 0) &&
-	       write_list("topology/thread_siblings_list", &threads) &&
-	       write_bits("topology/thread_siblings", &threads, home) &&
-	       write_bits("topology/core_siblings", &home->online.cpus, home);
+	       write_set("thread_siblings", &threads, home) &&
+	       write_set("core_siblings", &home->online.cpus, home);
 }
 
-static bool write_sys(const struct cpus *home)
+static bool write_cpu(const struct cpus *home, unsigned int cpu)
 {
-	CPU_MASK_EACH (cpu, &home->online.cpus) {
-		char name[16];
+	const bool is_online = cpu_mask_has(&home->online.cpus, cpu);
+	char name[16];
 
-		snprintf(name, sizeof(name), "cpu%u", cpu);
-		if (mkdir(name, 0555) < 0 || chdir(name) < 0 || !write_topology(home, cpu) ||
-		    chdir("..") < 0)
+	snprintf(name, sizeof(name), "cpu%u", cpu);
+	return mkdir(name, 0555) == 0 && chdir(name) == 0 && write_number("online", is_online) &&
+	       (!is_online || write_topology(home, cpu)) && chdir("..") == 0;
+}
+
+/* An older glibc takes the count of these directories for that of the possible CPUs. */
+static bool write_sys(const struct cpus *home, const struct cpus *own)
+{
+	CPU_MASK_EACH (cpu, &home->possible) {
+		if ((cpu_mask_has(&home->online.cpus, cpu) ||
+		     cpu_mask_has(&own->online.cpus, cpu)) &&
+		    !write_cpu(home, cpu))
 			return false;
 	}
 	return write_list("online", &home->online.cpus) &&
@@ -320,6 +341,7 @@ static int cover_in_child(void *arg)
 	const struct cover *c = arg;
 	const struct file_user user = job_spec_user(c->spec);
 	_cleanup_fd_ int ns = proc_open(c->init, "ns/mnt"), fs = fsopen("tmpfs", 0), files = -1;
+	const struct cpus *own = read_own();
 	struct cpus home;
 	int r;
 
@@ -328,12 +350,12 @@ static int cover_in_child(void *arg)
 	if (fs < 0 || fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
 		return -errno;
 	files = fsmount(fs, 0, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
-	unpack_cpus(c->spec->home_cpus, &home);
+	unpack_cpus(c->spec->home_cpus, own, &home);
 	umask(0222);
 	if (files < 0 || fchdir(files) < 0 || chmod(".", 0555) < 0 || mkdir(".proc", 0555) < 0 ||
 	    mkdir(".sys", 0555) < 0)
 		return -errno;
-	if (!write_sys(&home) || !write_cpuinfo(&home) ||
+	if (!write_sys(&home, own) || !write_cpuinfo(&home) ||
 	    !write_stat(&home, c->spec->home_cpus->boot_time))
 		return -EIO;
 	if (setns(ns, CLONE_NEWNS) < 0)

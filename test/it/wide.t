@@ -253,3 +253,34 @@ files_of_home() {
 	)" "300 300 300 300 300 away sandbox 300 300 300 300 300 away home 0"
 }
 try "the kernel's files show a child the CPUs of home, from its start or its move until it comes home" files_of_home
+
+binds_threads() {
+	assert_eq "$(family <<-'SH' | xargs
+		cc -xc -fopenmp -o .bin/places - <<'C'
+		#include <omp.h>
+		#include <stdio.h>
+		int main(void) { printf("%d\n", omp_get_num_places()); }
+		C
+		program far <<<'OMP_PLACES=sockets places; where'
+		mosix-run --spread --on n3 --send far bash -c 'far; exit'
+	SH
+	)" "1 away"
+}
+try "OpenMP finds its places in those files" binds_threads
+
+# Allocators size their arrays by the possible CPUs, and index them by sched_getcpu().
+numbers_fit() {
+	local all
+	requires "needs two CPUs" test "$cpus" -gt 1
+	all=$(lab sh n3 sh -c 'getconf _NPROCESSORS_CONF; cat /sys/devices/system/cpu/possible' | xargs)
+	home_has_cpus 0
+	assert_eq "$(family <<-'SH' | xargs
+		program far <<'FAR'
+		cd /sys/devices/system/cpu
+		getconf _NPROCESSORS_ONLN; lscpu -p | grep -vc '^#'; getconf _NPROCESSORS_CONF; cat possible; ls -d cpu1; where
+		FAR
+		mosix-run --spread --on n3 --send far bash -c 'far; exit'
+	SH
+	)" "1 1 $all cpu1 away"
+}
+try "the possible CPUs include those of a larger node" numbers_fit

@@ -63,8 +63,10 @@ struct request {
 	struct cpu_mask home, here; /* all that the job may use */
 };
 
+/* Fills all the room, because libnuma makes its sets for this node's files no larger. */
 static bool get_set(const struct job_copy *c, const struct request *q, int *ret)
 {
+	const size_t size = MIN(q->room, sizeof(struct cpu_mask));
 	_cleanup_fd_ int memory = -1;
 	struct cpu_mask set;
 
@@ -76,7 +78,7 @@ static bool get_set(const struct job_copy *c, const struct request *q, int *ret)
 	memory = held_call_open_memory(q->call, tasks_namespace(c->init, "pid"));
 	if (memory < 0)
 		return false;
-	*ret = fd_pwrite_full(memory, &set, q->size, q->call->args[2]) < 0 ? -EFAULT : (int)q->size;
+	*ret = fd_pwrite_full(memory, &set, size, q->call->args[2]) < 0 ? -EFAULT : (int)size;
 	return true;
 }
 
