@@ -221,10 +221,9 @@ larger_node() {
 }
 try "on a larger node it has the set of CPUs that its family has at home; equal files stay as they are" larger_node
 
-# Only mosixd sees this list; the parent job has a /sys of its own.
 home_has_cpus() {
 	on_exit "lab sh n1 systemctl restart mosixd"
-	lab sh n1 bash -ec 'echo "$1" >/run/cpus; cd /sys/devices/system/cpu
+	lab sh n1 bash -ec 'echo "$1" >/run/cpus; chmod 444 /run/cpus; cd /sys/devices/system/cpu
 		for list in online possible; do nsenter -m -t "$(systemctl show -P MainPID mosixd)" mount -n --bind /run/cpus "$PWD/$list"; done' sh "$1"
 	on_exit "lab sh n1 bash -c 'nsenter -m -t \$(systemctl show -P MainPID mosixd) umount -n /sys/devices/system/cpu/{online,possible}'"
 }
@@ -244,7 +243,7 @@ files_of_home() {
 		    while " / fuse" not in open("/proc/mounts").read(): sum(range(1000000))
 		    os.system("counts")
 		    held = [open(name) for name in ("/proc/cpuinfo", "/sys/devices/system/cpu/online")]
-		    os.system("ipcrm -q $(ipcmk -Q | tr -dc 0-9); where; grep -c -e cpuinfo -e system/cpu /proc/mounts")
+		    os.system("ipcrm -q $(ipcmk -Q | tr -dc 0-9); where; grep -c -e cpuinfo -e 'system/cpu ' /proc/mounts")
 		else:
 		    os.wait()
 		PY
