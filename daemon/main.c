@@ -19,6 +19,7 @@
 #include "common/log.h"
 #include "common/rights/confine.h"
 #include "common/version.h"
+#include "daemon/base/closer.h"
 #include "daemon/base/instance.h"
 #include "daemon/base/service_manager.h"
 #include "daemon/cluster/gossip/gossip_io.h"
@@ -183,5 +184,6 @@ int main(int argc, char **argv)
 		log_err("Cannot make an event loop");
 		return EXIT_FAILURE;
 	}
+	closer_start(d.loop);
 	return run_daemon(&d);
 }

@@ -148,7 +148,7 @@ int chan_new(struct chan **ret, struct stream *s, uint32_t max_body, size_t max_
 static void drop_output(struct chan *c)
 {
 	for (; c->fd_count; c->fd_count--)
-		fd_close(c->fds[c->fd_head++ % QUEUED_FDS_MAX].fd);
+		stream_close_passed(c->s, c->fds[c->fd_head++ % QUEUED_FDS_MAX].fd);
 	buf_replace(&c->out, NULL, 0, 0);
 }
 
@@ -157,8 +157,8 @@ struct chan *chan_free(struct chan *c)
 	if (!c)
 		return NULL;
 	drop_output(c);
-	fd_close(c->frame_fd);
-	fd_close(c->unread_fd);
+	stream_close_passed(c->s, c->frame_fd);
+	stream_close_passed(c->s, c->unread_fd);
 	buf_replace(&c->in, NULL, 0, 0);
 	stream_free(c->s);
 	free(c);
@@ -300,7 +300,7 @@ int chan_next(struct chan *c, struct chan_frame *ret)
 	const uint8_t *p;
 	int r, fd = -1;
 
-	c->frame_fd = fd_close(c->frame_fd);
+	c->frame_fd = stream_close_passed(c->s, c->frame_fd);
 	r = frame_status(c);
 	if (r < 0 && !c->read_end)
 		c->read_end = r;
@@ -420,7 +420,7 @@ static ssize_t write_some(struct chan *c)
 		len = (size_t)(second->at - c->out_at);
 	n = stream_write_fd(c->s, p, len, first->fd);
 	if (n > 0) {
-		fd_close(first->fd);
+		stream_close_passed(c->s, first->fd);
 		c->fd_head = (c->fd_head + 1) % QUEUED_FDS_MAX;
 		c->fd_count--;
 	}
@@ -491,7 +491,7 @@ int chan_process(struct chan *c)
 {
 	int r;
 
-	c->frame_fd = fd_close(c->frame_fd);
+	c->frame_fd = stream_close_passed(c->s, c->frame_fd);
 	if (!c->ready && !c->read_end) {
 		r = process_handshake(c);
 		if (r)

@@ -49,8 +49,11 @@ struct stream *stream_free(struct stream *s)
 		return NULL;
 	s->ops->done(s);
 	for (unsigned int i = 0; i < s->fd_count; i++)
-		fd_close(s->fds[i]);
-	fd_close(s->fd);
+		stream_close_passed(s, s->fds[i]);
+	if (s->guard)
+		s->guard->close_socket(s->fd, s->peer);
+	else
+		fd_close(s->fd);
 	free(s);
 	return NULL;
 }
@@ -102,10 +105,29 @@ size_t stream_pending(const struct stream *s)
 
 /* ------------------------------------------------------------------ descriptors */
 
+void stream_set_guard(struct stream *s, const struct stream_guard *guard, uid_t peer)
+{
+	s->guard = guard;
+	s->peer = peer;
+	/* Otherwise a read would drop an urgent byte, and close the descriptors that it has. */
+	if (s->local)
+		(void)setsockopt(s->fd, SOL_SOCKET, SO_OOBINLINE, &(int){1}, sizeof(int));
+}
+
+int stream_close_passed(const struct stream *s, int fd)
+{
+	if (!s->guard)
+		return fd_close(fd);
+	s->guard->close_passed(fd, s->peer);
+	return -1;
+}
+
+/* A child of a guarded stream's owner would inherit a file, and could hang in closing it. */
 static void keep_fd(struct stream *s, int fd)
 {
-	if (s->fd_count == STREAM_FDS_MAX)
-		fd_close(fd);
+	if (s->fd_count == STREAM_FDS_MAX ||
+	    (s->guard && socket_get_int(fd, SOL_SOCKET, SO_DOMAIN) != AF_UNIX))
+		stream_close_passed(s, fd);
 	else
 		s->fds[s->fd_count++] = fd;
 }
@@ -166,6 +188,8 @@ static ssize_t plain_read(struct stream *s, void *buf, size_t len)
 	struct msghdr mh = {.msg_iov = &iov, .msg_iovlen = 1};
 	ssize_t n;
 
+	if (s->guard && !s->guard->may_read(s->peer))
+		return -EMFILE;
 	do {
 		if (s->local) {
 			mh.msg_control = control.buf;

@@ -51,6 +51,17 @@ int stream_new_bulk_tls(struct stream **ret, int fd, bool server, const char *id
 struct stream *stream_free(struct stream *s);
 void stream_freep(struct stream **s);
 
+/* Takes the closes that a peer could make wait, for an owner that must never block. */
+struct stream_guard {
+	void (*close_passed)(int fd, uid_t peer); /* also gets -1 */
+	void (*close_socket)(int fd, uid_t peer);
+	bool (*may_read)(uid_t peer); /* if not, a read fails with -EMFILE */
+};
+/* Guards a plain stream. Of the descriptors that arrive, it then keeps only AF_UNIX sockets. */
+void stream_set_guard(struct stream *s, const struct stream_guard *guard, uid_t peer);
+/* Closes a descriptor that has come from the peer, or was meant for it. Returns -1. */
+int stream_close_passed(const struct stream *s, int fd);
+
 int stream_fd(const struct stream *s);
 /* Returns the descriptor to wait for, which is another one while a helper makes the handshake. */
 int stream_wait_fd(const struct stream *s);

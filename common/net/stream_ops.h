@@ -27,6 +27,8 @@ struct stream {
 	bool local;  /* AF_UNIX: descriptors can be passed */
 	int fds[STREAM_FDS_MAX];
 	unsigned int fd_count;
+	const struct stream_guard *guard; /* or NULL */
+	uid_t peer;
 	void *tls; /* the state of either kind of TLS stream */
 };
 

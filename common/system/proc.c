@@ -119,6 +119,25 @@ static int status_line(pid_t pid, const char *key, char **ret_text, char **ret_l
 	return -EIO;
 }
 
+int proc_parent(pid_t pid, pid_t *ret)
+{
+	_cleanup_free_ char *text = NULL;
+	char *line;
+	const int r = status_line(pid, "PPid", &text, &line);
+
+	if (r == 0)
+		*ret = (pid_t)number_after(line, "", 10);
+	return r;
+}
+
+bool proc_is_stopped(pid_t pid)
+{
+	_cleanup_free_ char *text = NULL;
+	char *line;
+
+	return status_line(pid, "State", &text, &line) == 0 && !strncmp(line, "\tT", 2);
+}
+
 int proc_uid(pid_t pid, uid_t *ret)
 {
 	_cleanup_free_ char *text = NULL;

@@ -42,9 +42,14 @@ struct proc_path proc_path(pid_t pid, const char *fmt, ...) __attribute__((forma
 int proc_read(pid_t pid, const char *name, char **ret);
 /* Opens /proc/PID/@name for reading, and returns the descriptor. */
 int proc_open(pid_t pid, const char *name);
+/* This waits while the process is in execve(), as do its links in /proc. The file status does not.
+ */
 int proc_stat(pid_t pid, struct proc_stat *ret);
 /* The same with the times and faults of one thread. */
 int proc_thread_stat(pid_t tid, struct proc_stat *ret);
+/* These two read the file status. */
+int proc_parent(pid_t pid, pid_t *ret);
+bool proc_is_stopped(pid_t pid);
 /* Gets the real uid. */
 int proc_uid(pid_t pid, uid_t *ret);
 /* Gets the file-system uid and gid. */

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <utlist.h>
 
+#include "ckpt/process/family_helpers.h"
 #include "ckpt/process/file_user.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
@@ -20,11 +21,15 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/system/proc.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/admission.h"
+#include "daemon/base/closer.h"
+#include "daemon/base/confinement.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/base/storage/disk_task.h"
 #include "daemon/base/user_share.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
@@ -32,7 +37,6 @@
 #include "daemon/home/deputy/deputy_requests.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/start/caller_limits.h"
-#include "daemon/home/start/job_admission.h"
 #include "daemon/tunnels/tunnel.h"
 #include "proto/messages.h"
 
@@ -43,9 +47,20 @@
  * a working deputy far below the limit.
  */
 #define QUEUE_MAX (8u << 20)
+#define ANCESTORS_MAX 64
+
+/* A client whose process a thread examines, because /proc waits while that is in execve(). */
+struct arrival {
+	struct disk_task task;
+	struct client *client;
+	int fd;
+	uint32_t gen; /* of the copy that the client is inside of */
+	pid_t init;   /* of that copy */
+};
 
 static void client_release(struct clients *ct, struct client *c)
 {
+	ct->count -= c->share != NULL;
 	user_share_return(&ct->users, c->share);
 	process_close(&c->process);
 	msg_free(c->caller);
@@ -62,7 +77,6 @@ static struct client *client_free(struct client *c)
 		deputy_detach(c->job, c);
 	conn_free(c->conn);
 	DL_DELETE(ct->list, c);
-	ct->count--;
 	requests_client_gone(c->d, c->serial);
 	client_release(ct, c);
 	return NULL;
@@ -160,7 +174,7 @@ static int client_read_credentials(struct client *c, int fd)
 		return -errno;
 	c->uid = cred.uid;
 	c->gid = cred.gid;
-	r = process_open_peer(&c->process, fd);
+	r = process_find_peer(&c->process, fd);
 	return r < 0 ? r : client_read_groups(c, fd);
 }
 
@@ -181,70 +195,143 @@ static int client_take_share(struct clients *ct, struct client *c)
 {
 	if (c->uid == 0 || ct->count < CLIENTS_MAX)
 		c->share = user_share_take(&ct->users, c->uid);
+	ct->count += c->share != NULL;
 	return c->share ? 0 : -EAGAIN;
 }
 
-static void add_client(struct mosixd *d, int fd, uint64_t inside, const Mosix__TunnelOpen *away)
+static void drop_client(struct client *c, int fd)
+{
+	closer_take_connection(fd, c->uid);
+	client_release(&c->d->clients, c);
+}
+
+/* Takes @fd if it returns NULL. */
+static struct client *client_new(struct mosixd *d, int fd, uint64_t inside,
+				 const Mosix__TunnelOpen *away)
 {
 	struct client *c = calloc(1, sizeof(*c));
-	int r = -ENOMEM;
+	int r;
 
 	if (!c) {
-		fd_close(fd);
-		return;
+		closer_take_connection(fd, 0);
+		return NULL;
 	}
 	c->d = d;
 	c->inside = inside;
 	c->process = (struct process)PROCESS_NULL;
-	c->serial = ++d->clients.last_serial;
 	r = away ? client_take_caller(c, away) : client_read_credentials(c, fd);
-	if (r == 0)
-		r = client_take_share(&d->clients, c);
-	if (r == 0)
-		r = local_conn_new(&c->conn, d, steal_fd(&fd), QUEUE_MAX, &client_ops, c);
-	if (r < 0) {
-		fd_close(fd);
+	if (r == 0 && client_take_share(&d->clients, c) == 0)
+		return c;
+	drop_client(c, fd);
+	return NULL;
+}
+
+static void serve_client(struct client *c, int fd)
+{
+	struct mosixd *d = c->d;
+
+	if (local_conn_new(&c->conn, d, fd, QUEUE_MAX, &client_ops, c) < 0) {
 		client_release(&d->clients, c);
 		return;
 	}
+	c->serial = ++d->clients.last_serial;
 	chan_set_budget(c->conn->chan, &c->share->memory);
 	timer_start(d->loop, &c->idle, client_on_idle, c, IDLE_SECONDS, IDLE_SECONDS);
 	DL_APPEND(d->clients.list, c);
-	d->clients.count++;
+}
+
+/* Tells the job's home what it would read from the kernel about a client of its own. */
+static void lead_home(struct client *c, int fd, uint32_t gen)
+{
+	const struct node *home = nodes_find(c->d, jobid_home(c->inside));
+	const struct copy *copy = copies_find(c->d, c->inside, gen);
+	_cleanup_(msg_freep) Mosix__Caller *caller = NULL;
+
+	if (copy && home && node_info(home) && node_info(home)->residents)
+		caller = caller_describe(c, c->confinement);
+	if (caller)
+		tunnel_open_home(copy, c->uid, caller, steal_fd(&fd));
+	drop_client(c, fd);
+}
+
+/* A client that has ended meanwhile is still served, because it may have left a note. */
+static int examine(void *arg)
+{
+	const struct arrival *a = arg;
+	struct client *c = a->client;
+	const pid_t pid = c->process.pid;
+	int r;
+
+	c->confinement = c->inside ? confinement_find_in_job(pid, a->init) : confinement_find(pid);
+	c->is_family_deputy = c->inside && family_helper_is_deputy(pid);
+	r = process_read_start(&c->process);
+	return r == -ESRCH ? 0 : r;
+}
+
+static void on_examined(void *arg, int r)
+{
+	_cleanup_free_ struct arrival *a = arg;
+	struct client *c = a->client;
+
+	if (r < 0)
+		drop_client(c, a->fd);
+	else if (c->inside && jobid_home(c->inside) != c->d->config.self)
+		lead_home(c, a->fd, a->gen);
+	else
+		serve_client(c, a->fd);
+}
+
+/* The PID comes with the report of the start, which the job's first request may overtake. */
+static pid_t find_init(const struct copy *copy, pid_t descendant)
+{
+	pid_t parent;
+
+	if (copy->init_pid)
+		return copy->init_pid;
+	for (int i = 0; i < ANCESTORS_MAX && proc_parent(descendant, &parent) == 0; i++) {
+		if (parent == copy->process.pid)
+			return descendant;
+		descendant = parent;
+	}
+	return 0;
+}
+
+/* @copy is the one that the client is inside of, or NULL. */
+static void add_local_client(struct mosixd *d, int fd, const struct copy *copy)
+{
+	struct client *c = client_new(d, fd, copy ? copy->key.job : 0, NULL);
+	struct arrival *a = c ? malloc(sizeof(*a)) : NULL;
+
+	if (c && !a)
+		drop_client(c, fd);
+	if (!a)
+		return;
+	*a = (struct arrival){
+		.task = {.loop = d->loop, .work = examine, .done = on_examined, .arg = a},
+		.client = c,
+		.fd = fd,
+		.gen = copy ? (uint32_t)copy->key.gen : 0,
+		.init = copy ? find_init(copy, c->process.pid) : 0};
+	disk_task_start(&a->task);
 }
 
 static void control_socket_on_accept(struct mosixd *d, int fd)
 {
-	add_client(d, fd, 0, NULL);
-}
-
-/* Tells the job's home what it would read from the kernel about a client of its own. */
-static void lead_home(const struct copy *copy, int *fd)
-{
-	const struct node *home = nodes_find(copy->d, jobid_home(copy->key.job));
-	struct client c = {.d = copy->d, .process = PROCESS_NULL};
-	_cleanup_(msg_freep) Mosix__Caller *caller = NULL;
-
-	if (home && node_info(home) && node_info(home)->residents &&
-	    client_read_credentials(&c, *fd) == 0)
-		caller = caller_describe(&c, job_find_confinement(&c, copy));
-	if (caller)
-		tunnel_open_home(copy, c.uid, caller, steal_fd(fd));
-	process_close(&c.process);
-	free(c.groups);
+	add_local_client(d, fd, NULL);
 }
 
 void control_socket_adopt(struct copy *copy, int *fd)
 {
-	if (jobid_home(copy->key.job) == copy->d->config.self)
-		add_client(copy->d, steal_fd(fd), copy->key.job, NULL);
-	else
-		lead_home(copy, fd);
+	add_local_client(copy->d, steal_fd(fd), copy);
 }
 
 void control_socket_adopt_away(struct mosixd *d, const Mosix__TunnelOpen *m, int *fd)
 {
-	add_client(d, steal_fd(fd), m->job, m);
+	const int taken = steal_fd(fd);
+	struct client *c = client_new(d, taken, m->job, m);
+
+	if (c)
+		serve_client(c, taken);
 }
 
 int control_socket_new(struct mosixd *d, struct err *e)

@@ -35,6 +35,8 @@ struct client {
 	struct user_share *share;
 	uint64_t inside;               /* the job from inside which it has connected, or 0 */
 	struct job *job;               /* for a deputy: the job that this connection serves */
+	const char *confinement;       /* of a local one when it connected (confinement.h) */
+	bool is_family_deputy;         /* it runs mosix-deputy */
 	bool has_sent;                 /* its first message has been received */
 	unsigned int pending_requests; /* requests that await their final answer */
 	struct ev_timer idle;          /* closes a client that waits for nothing */

@@ -8,7 +8,7 @@
 /*
  * Returns words such as "has a system call filter" if @pid is more restricted than mosixd, or
  * cannot be examined. Otherwise returns NULL. The caller checks afterwards that @pid has not been
- * reused.
+ * reused. This waits while @pid is in execve(), so call it in a thread.
  */
 const char *confinement_find(pid_t pid);
 /* The same for a process of the job whose mosix-init is @init. It compares only what they see. */

@@ -4,9 +4,11 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 
 #include "common/fd.h"
 #include "daemon/base/acceptor.h"
+#include "daemon/base/closer.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 
@@ -57,6 +59,8 @@ struct local_socket *local_socket_free(struct local_socket *ls)
 int local_conn_new(struct conn **ret, struct mosixd *d, int fd, size_t max_queue,
 		   const struct conn_ops *ops, void *owner)
 {
+	struct ucred peer = {0};
+	socklen_t len = sizeof(peer);
 	struct stream *s;
 	struct chan *c;
 	int r;
@@ -64,6 +68,8 @@ int local_conn_new(struct conn **ret, struct mosixd *d, int fd, size_t max_queue
 	r = stream_new_plain(&s, fd);
 	if (r < 0)
 		return r;
+	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len);
+	stream_set_guard(s, &closer_guard, peer.uid);
 	r = chan_new(&c, s, CHAN_FRAME_MAX, max_queue);
 	if (r < 0)
 		return r;

@@ -11,6 +11,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
+#include "daemon/base/storage/disk_task.h"
 
 #ifndef SO_PEERPIDFD
 #define SO_PEERPIDFD 77
@@ -26,41 +27,67 @@ bool process_has_ended(const struct process *p)
 	return has_ended(p->pidfd);
 }
 
-/*
- * Reads the start time from /proc and compares it with @start, if given. The data belongs to the
- * right process only if @pidfd can still be signalled afterwards. Takes *@pidfd on success.
- */
-static int process_fill(struct process *ret, pid_t pid, uint64_t start, int *pidfd)
+/* The data belongs to the right process only if its pidfd can still be signalled afterwards. */
+int process_read_start(struct process *p)
 {
 	struct proc_stat st;
-	int r;
+	const int r = proc_stat(p->pid, &st);
 
-	r = proc_stat(pid, &st);
 	if (r < 0)
 		return r;
-	if (has_ended(*pidfd))
+	if (has_ended(p->pidfd) || (p->start && st.start != p->start))
 		return -ESRCH;
-	if (start && st.start != start)
-		return -ESRCH;
-	ret->pid = pid;
-	ret->start = st.start;
-	ret->pidfd = steal_fd(pidfd);
+	p->start = st.start;
 	return 0;
+}
+
+/* Passes @p on if @r is 0, and closes it otherwise. Returns @r. */
+static int keep_if_right(struct process *ret, struct process *p, int r)
+{
+	if (r == 0)
+		*ret = *p;
+	else
+		process_close(p);
+	return r;
 }
 
 int process_open(struct process *ret, pid_t pid, uint64_t start)
 {
-	_cleanup_fd_ int pidfd = -1;
+	struct process p = {pid, start, pid > 0 ? pidfd_open(pid, 0) : -1};
 
-	if (pid <= 0)
-		return -ESRCH;
-	pidfd = pidfd_open(pid, 0);
-	if (pidfd < 0)
-		return -errno;
-	return process_fill(ret, pid, start, &pidfd);
+	if (p.pidfd < 0)
+		return pid > 0 ? -errno : -ESRCH;
+	return keep_if_right(ret, &p, process_read_start(&p));
 }
 
-int process_open_peer(struct process *ret, int sock)
+static int check_start(void *arg)
+{
+	const struct process *wanted = arg;
+	_cleanup_(process_close) struct process p = PROCESS_NULL;
+
+	return process_open(&p, wanted->pid, wanted->start);
+}
+
+int process_open_of_user(struct process *ret, pid_t pid, uint64_t start, uid_t user)
+{
+	static struct process wanted;
+	static struct disk_task checker = {.work = check_start, .arg = &wanted};
+	struct process p = {pid, start, pid > 0 ? pidfd_open(pid, 0) : -1};
+	uid_t uid;
+	int r = -ETIMEDOUT;
+
+	if (p.pidfd < 0)
+		return pid > 0 ? -errno : -ESRCH;
+	if (disk_task_is_idle(&checker)) {
+		wanted = p;
+		r = disk_task_call(&checker);
+	}
+	if (r == -ETIMEDOUT || r == -EAGAIN)
+		r = proc_uid(pid, &uid) == 0 && uid == user ? 0 : -ESRCH;
+	return keep_if_right(ret, &p, r == 0 && has_ended(p.pidfd) ? -ESRCH : r);
+}
+
+int process_find_peer(struct process *ret, int sock)
 {
 	_cleanup_fd_ int pidfd = -1;
 	struct ucred cred;
@@ -72,7 +99,18 @@ int process_open_peer(struct process *ret, int sock)
 	len = sizeof(cred);
 	if (getsockopt(sock, SOL_SOCKET, SO_PEERCRED, &cred, &len) < 0)
 		return -errno;
-	return process_fill(ret, cred.pid, 0, &pidfd);
+	if (has_ended(pidfd))
+		return -ESRCH;
+	*ret = (struct process){.pid = cred.pid, .pidfd = steal_fd(&pidfd)};
+	return 0;
+}
+
+int process_open_peer(struct process *ret, int sock)
+{
+	struct process p = PROCESS_NULL;
+	const int r = process_find_peer(&p, sock);
+
+	return r < 0 ? r : keep_if_right(ret, &p, process_read_start(&p));
 }
 
 /* A closed duplicate would stay in libev's epoll set, and libev would build that whole set anew. */

@@ -22,10 +22,21 @@ struct process {
 		.pidfd = -1, \
 	}
 
-/* Opens the running process @pid. Returns -ESRCH if @start is not 0 and not its start time. */
+/*
+ * Opens the running process @pid. Returns -ESRCH if @start is not 0 and not its start time. Reading
+ * that time waits while the process is in execve(), so it must be one of MOSIX, or frozen.
+ */
 int process_open(struct process *ret, pid_t pid, uint64_t start);
-/* Opens the process at the other end of an AF_UNIX connection; -ESRCH if it has ended. */
+/*
+ * The same for a process of @user. If its start time cannot be read soon (disk_task_call()), its
+ * user must match instead.
+ */
+int process_open_of_user(struct process *ret, pid_t pid, uint64_t start, uid_t user);
+/* Like process_open() for the process at the other end of an AF_UNIX connection. */
 int process_open_peer(struct process *ret, int sock);
+/* The same in two steps, of which only the second may wait. */
+int process_find_peer(struct process *ret, int sock);
+int process_read_start(struct process *p);
 /* Opens the open process @p once more; -ESRCH if it has ended. */
 int process_copy(struct process *ret, const struct process *p);
 void process_close(struct process *p);

@@ -15,6 +15,7 @@
 #include "common/job_id.h"
 #include "common/mfs/job_marks.h"
 #include "daemon/base/admission.h"
+#include "daemon/base/closer.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
@@ -105,7 +106,7 @@ static int resolve_clocks(struct mosixd *d, uint32_t home, Mosix__StartClocks *m
 
 int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 {
-	_cleanup_fd_ int bundle = -1;
+	int bundle = -1;
 	struct copy *c;
 	struct err e;
 	int r;
@@ -141,6 +142,7 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	FAIL_POINT("daemon/start/recorded");
 	PUBLISH(d, take_bundle, d, m->job, &bundle);
 	conn_send(c->conn, MOSIX__MSG_TYPE__MSG_GUEST_START, &m->base, bundle);
+	closer_take(bundle, m->spec->uid);
 	return 0;
 }
 

@@ -229,7 +229,7 @@ void family_add_stayer(const struct client *c)
 		if (s->process.pid == c->process.pid || ++count == STAYERS_MAX)
 			return;
 	s = root ? calloc(1, sizeof(*s)) : NULL;
-	if (!s || process_open_peer(&s->process, client_fd(c)) < 0) {
+	if (!s || process_copy(&s->process, &c->process) < 0) {
 		free(s);
 		return;
 	}

@@ -7,6 +7,7 @@
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "daemon/base/clients.h"
+#include "daemon/base/closer.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/job_numbers.h"
@@ -87,7 +88,7 @@ void job_drop(struct job *j)
 static void job_free(struct job *j)
 {
 	process_close(&j->deputy);
-	fd_close(j->start.bundle);
+	closer_take(j->start.bundle, j->spec ? j->spec->uid : 0);
 	msg_free(j->spec);
 	decisions_done(j);
 	free(j->move.request);

@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <sys/pidfd.h>
 
-#include "ckpt/process/family_helpers.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -78,10 +77,8 @@ void job_send_signals(struct job *j)
 
 bool job_has_stopped_deputy(const struct job *j)
 {
-	struct proc_stat st;
-
-	return j->deputy.pidfd >= 0 && proc_stat(j->deputy.pid, &st) == 0 &&
-	       st.start == j->deputy.start && st.state == 'T';
+	return j->deputy.pidfd >= 0 && proc_is_stopped(j->deputy.pid) &&
+	       !process_has_ended(&j->deputy);
 }
 
 bool job_wake_deputy(const struct job *j, bool continues_job)
@@ -97,7 +94,7 @@ static bool wake_if_killed(const struct job *j)
 {
 	_cleanup_free_ char *status = NULL;
 
-	return j->spec->automatic && family_helper_is_deputy(j->deputy.pid) &&
+	return j->spec->automatic && !(j->spec->split && j->copy.gen == 1) &&
 	       proc_read(j->deputy.pid, "status", &status) == 0 &&
 	       number_after(status, "\nShdPnd:", 16) >> (DEPUTY_KILL_SIGNAL - 1) & 1 &&
 	       job_wake_deputy(j, false);

@@ -117,7 +117,8 @@ static void resume_after_restart(struct job *j)
 		return;
 	if (j->move.phase != HANDOVER_PHASE_NONE)
 		PUBLISH(j->d, moving_job_recovered, j);
-	if (j->deputy.pid && process_open(&p, j->deputy.pid, j->deputy.start) == 0) {
+	if (j->deputy.pid &&
+	    process_open_of_user(&p, j->deputy.pid, j->deputy.start, j->spec->uid) == 0) {
 		j->deputy = p;
 		job_watch_deputy(j);
 	} else if (j->deputy.pid || !j->spec->detach) {

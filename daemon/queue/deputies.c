@@ -45,6 +45,15 @@ static void on_died(struct ev_loop *loop, struct ev_io *watcher, int revents)
 	x->died(x->d, x->job);
 }
 
+/* The deputy is a client, except after a restart. */
+static int open_deputy(struct process *ret, const struct mosixd *d, const Mosix__WaitingJob *m)
+{
+	for (const struct client *c = d->clients.list; c; c = c->next)
+		if (c->process.pid == m->deputy_pid && c->process.start == m->deputy_start)
+			return process_copy(ret, &c->process);
+	return process_open_of_user(ret, m->deputy_pid, m->deputy_start, m->uid);
+}
+
 int deputies_add(struct mosixd *d, struct waiting_job *w, deputy_died_fn *died)
 {
 	_cleanup_free_ struct waiting_deputy *fresh = malloc(sizeof(*fresh));
@@ -56,7 +65,7 @@ int deputies_add(struct mosixd *d, struct waiting_job *w, deputy_died_fn *died)
 	    !user_count_add(&per_user, m->uid, DEPUTIES_PER_USER))
 		return -EAGAIN;
 	*fresh = (struct waiting_deputy){.d = d, .job = w, .died = died};
-	r = process_open(&fresh->process, m->deputy_pid, m->deputy_start);
+	r = open_deputy(&fresh->process, d, m);
 	if (r < 0) {
 		user_count_remove(&per_user, m->uid);
 		return r;

@@ -15,6 +15,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/job_id.h"
+#include "daemon/base/closer.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
@@ -39,6 +40,7 @@ struct tunnel {
 	struct tunnel_key key;
 	uid_t uid;            /* of the client */
 	uint64_t connects_to; /* the id of the job's cgroup; 0 once the socket is connected */
+	struct stream *stream;
 	struct ev_io io;
 
 	/* From the socket to the link. */
@@ -69,7 +71,7 @@ static void tunnel_free(struct tunnel *t)
 	HASH_DEL(t->d->tunnels, t);
 	ev_io_stop(t->d->loop, &t->io);
 	ev_timer_stop(t->d->loop, &t->full_link);
-	fd_close(t->io.fd);
+	stream_free(t->stream);
 	free(t->pending);
 	free(t);
 }
@@ -108,9 +110,9 @@ static int read_socket(struct tunnel *t, bool may_end)
 
 	if (t->has_read_all || !t->credit_bytes)
 		return 0;
-	n = recv(t->io.fd, chunk, MIN(sizeof(chunk), t->credit_bytes), 0);
+	n = stream_read(t->stream, chunk, MIN(sizeof(chunk), t->credit_bytes));
 	if (n < 0)
-		return errno == EAGAIN ? 0 : -errno;
+		return n == -EAGAIN ? 0 : (int)n;
 	if (!n && !may_end)
 		return -ECONNRESET;
 	t->credit_bytes -= (uint32_t)n;
@@ -231,13 +233,19 @@ static bool has_room(const struct mosixd *d, uid_t uid)
 /* Takes @fd, even on failure. */
 static struct tunnel *tunnel_new(struct mosixd *d, const struct tunnel_key *key, uid_t uid, int fd)
 {
-	struct tunnel *t = malloc(sizeof(*t));
+	struct stream *s;
+	struct tunnel *t;
 
+	if (stream_new_plain(&s, fd) < 0)
+		return NULL;
+	stream_set_guard(s, &closer_guard, uid);
+	t = malloc(sizeof(*t));
 	if (!t) {
-		fd_close(fd);
+		stream_free(s);
 		return NULL;
 	}
-	*t = (struct tunnel){.d = d, .key = *key, .uid = uid, .credit_bytes = WINDOW_BYTES};
+	*t = (struct tunnel){
+		.d = d, .key = *key, .uid = uid, .stream = s, .credit_bytes = WINDOW_BYTES};
 	timer_init(&t->full_link, on_full_link_timer, t);
 	ev_io_init(&t->io, on_socket, fd, EV_READ | EV_WRITE);
 	t->io.data = t;
@@ -261,7 +269,7 @@ void tunnel_open_home(const struct copy *c, uid_t uid, Mosix__Caller *caller, in
 	m.caller = caller;
 	if (!node_conn(c->d, key.peer) || !has_room(c->d, uid) ||
 	    node_send(c->d, key.peer, MOSIX__MSG_TYPE__MSG_TUNNEL_OPEN, &m.base) < 0)
-		fd_close(fd);
+		closer_take_connection(fd, uid);
 	else if (!tunnel_new(c->d, &key, uid, fd))
 		send_reset(c->d, &key);
 }

@@ -93,6 +93,45 @@ hung_server() {
 }
 step "mosixd answers while the server of its map and of one of same_trees hangs" hung_server
 
+# mosixd stands still meanwhile, so that it gets the last reference to what the client passes. New kernels show
+# the stat file of a process that hangs in execve(), so a mount makes that wait too. No job starts beside that mount.
+slow_client() {
+	local signal='systemctl kill --kill-whom=main -s'
+	lab push n1 "$test_dir/slow_client.py" /tmp/slow_client.py
+	lab sh n1 install -m 644 /dev/null /srv/server.disk/file
+	here rm -f opened hung left "done"
+	here python3 /tmp/slow_client.py "$kind" /srv/server/file &
+	wait_for 20 here test -e opened
+	[ "$kind" != exec ] || lab sh n1 sh -c 'mount --bind /srv/server/file /proc/$(pgrep -u alice -nf slow_client.py)/stat'
+	lab sh n1 sh -c "$signal STOP late-disk; $signal STOP mosixd"
+	here touch hung
+	wait_for 20 here test -e left
+	[ "$kind" != exec ] || wait_for 20 lab sh n1 sh -c 'grep -qs request_wait_answer /proc/[0-9]*/wchan'
+	lab sh n1 sh -c "$signal CONT mosixd"
+	answers
+	[ "$kind" = exec ] || serves_bob
+	answers
+}
+for kind in file bundle unread exec; do
+	try "mosixd answers while a client's descriptor or process hangs: $kind" afresh_and slow_client
+	lab sh n1 systemctl kill -s CONT late-disk mosixd
+	here touch "done"
+	lab sh n1 sh -c 'grep -o "/proc/[0-9]*/stat" /proc/self/mountinfo | xargs -r umount -l' 2>/dev/null
+	wait_for 20 answers
+done
+
+hung_key() {
+	local job key=$state/checkpoint.key
+	job=$(here mosix-run -d -n n1 sleep 1000)
+	here mosixctl checkpoint "$job" first
+	lab sh n1 sh -ec "mv $key $key.kept; ln -s /srv/server/file $key; systemctl kill -s STOP late-disk"
+	is_true here mosixctl checkpoint "$job" second || true
+	lab sh n1 sh -ec "systemctl kill -s CONT late-disk; mv $key.kept $key"
+	wait_for 20 here mosixctl checkpoint --verify second
+	here mosixctl kill "$job"
+}
+step "a job is saved while the disk of the checkpoint key hangs" hung_key
+
 hung_thaw() {
 	local job
 	job=$(here mosix-run -d -n n1 sh -c "$waiting")

@@ -4,9 +4,15 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <time.h>
 
-#define PATIENCE_SECONDS 3
+#include "common/clock.h"
+
+#define PATIENCE_MS 3000
+
+/* The time that the loop may still wait for all tasks together, and when that was reckoned. */
+static int64_t patience_ms = PATIENCE_MS, reckoned_ms;
 
 static void *run_thread(void *arg)
 {
@@ -34,8 +40,7 @@ void disk_task_start(struct disk_task *t)
 	t->ended.data = t;
 	if (t->loop)
 		ev_async_start(t->loop, &t->ended);
-	clock_gettime(CLOCK_MONOTONIC, &t->deadline);
-	t->deadline.tv_sec += PATIENCE_SECONDS;
+	t->deadline_ms = clock_ms() + PATIENCE_MS;
 	/* The thread blocks all signals, because the loop handles them. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
@@ -58,10 +63,23 @@ int disk_task_wait(struct disk_task *t)
 	return t->result;
 }
 
+static bool join_in_time(const struct disk_task *t)
+{
+	const int64_t now = clock_ms();
+	struct timespec end;
+	int r;
+
+	patience_ms = MIN(patience_ms + now - reckoned_ms, PATIENCE_MS);
+	end = clock_deadline(MAX(MIN(patience_ms, t->deadline_ms - now), 0));
+	r = pthread_clockjoin_np(t->thread, NULL, CLOCK_MONOTONIC, &end);
+	reckoned_ms = clock_ms();
+	patience_ms = MAX(patience_ms - (reckoned_ms - now), 0);
+	return r == 0;
+}
+
 int disk_task_await(struct disk_task *t)
 {
-	if (t->state == DISK_TASK_WORKING &&
-	    pthread_clockjoin_np(t->thread, NULL, CLOCK_MONOTONIC, &t->deadline) != 0)
+	if (t->state == DISK_TASK_WORKING && !join_in_time(t))
 		return -ETIMEDOUT;
 	t->state = DISK_TASK_IDLE;
 	return disk_task_wait(t);

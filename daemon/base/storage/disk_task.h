@@ -9,6 +9,7 @@
 #include <ev.h>
 #include <pthread.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 struct disk_task {
 	struct ev_loop *loop;           /* NULL: there is no done(); see disk_task_await() */
@@ -20,7 +21,7 @@ struct disk_task {
 	enum { DISK_TASK_IDLE, DISK_TASK_WORKING, DISK_TASK_FAILED } state;
 	int result;
 	pthread_t thread;
-	struct timespec deadline;
+	int64_t deadline_ms;
 	struct ev_async ended;
 };
 
@@ -31,8 +32,9 @@ int disk_task_wait(struct disk_task *t);
 
 /*
  * The last resort of a caller in the loop that cannot go on without the result of a short task.
- * Like disk_task_wait(), but returns -ETIMEDOUT once the task has worked for three seconds. So a
- * hung disk delays the loop once, for less time than any peer minds.
+ * Like disk_task_wait(), but returns -ETIMEDOUT once the task has worked for three seconds. All
+ * waits share those seconds, and the loop earns them back only while it does not wait. So no
+ * number of slow tasks stops the loop for as long as a peer would mind.
  */
 int disk_task_await(struct disk_task *t);
 /* For a task without a loop. Returns false while it works. Keeps its result for await. */

@@ -10,13 +10,13 @@
 #include <string.h>
 
 #include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/hash.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 #include "daemon/base/clients.h"
+#include "daemon/base/closer.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
@@ -56,15 +56,8 @@ int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
 
 static bool is_deputy(const struct job *j, const struct client *c)
 {
-	struct process p = {.pidfd = -1};
-	bool same;
-
-	if (!j->deputy.pid || j->deputy.pid != c->process.pid || j->spec->uid != c->uid ||
-	    process_open_peer(&p, client_fd(c)) < 0)
-		return false;
-	same = p.pid == j->deputy.pid && p.start == j->deputy.start;
-	process_close(&p);
-	return same;
+	return j->deputy.pid && j->deputy.pid == c->process.pid && j->spec->uid == c->uid &&
+	       j->deputy.start == c->process.start && !process_has_ended(&c->process);
 }
 
 /*
@@ -92,13 +85,13 @@ static struct job *find_restored_child(struct client *c)
 static void take_successor(const struct client *c)
 {
 	struct process p = PROCESS_NULL;
-	struct proc_stat st;
-	struct job *j = proc_stat(c->process.pid, &st) < 0 ? NULL : jobs_first(c->d);
+	pid_t parent = 0;
+	struct job *j = proc_parent(c->process.pid, &parent) < 0 ? NULL : jobs_first(c->d);
 
-	while (j && (j->deputy.pid != st.parent || j->deputy.pidfd < 0))
+	while (j && (j->deputy.pid != parent || j->deputy.pidfd < 0))
 		j = j->hh.next;
 	if (!j || !j->spec->automatic || j->spec->uid != c->uid || process_has_ended(&j->deputy) ||
-	    process_open_peer(&p, client_fd(c)) < 0)
+	    process_copy(&p, &c->process) < 0)
 		return;
 	ev_io_stop(j->d->loop, &j->deputy_died);
 	process_close(&j->deputy);
@@ -141,7 +134,8 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 static int on_start(struct client *c, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
-	_cleanup_fd_ int bundle = -1;
+	const uid_t uid = c->uid;
+	int bundle;
 
 	m = msg_unpack(&mosix__job_start__descriptor, f->body, f->len);
 	if (!m || c->job)
@@ -154,6 +148,7 @@ static int on_start(struct client *c, const struct chan_frame *f)
 		PUBLISH(c->d, job_submitted, c, m, &bundle);
 	else
 		job_start(c, m, &bundle);
+	closer_take(bundle, uid);
 	return 0;
 }
 

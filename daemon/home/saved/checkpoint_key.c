@@ -14,7 +14,7 @@
 /* Separate from the cluster key, because checkpoints must survive a change of that key. */
 #define SECRET_FILE CONF_STATE "/checkpoint.key"
 
-static uint8_t loaded[KEY_SIZE];
+static uint8_t loaded[KEY_SIZE]; /* belongs to the thread */
 
 static int load_secret(void *unused)
 {
@@ -23,17 +23,29 @@ static int load_secret(void *unused)
 	return r < 0 ? r : key_load(SECRET_FILE, loaded, NULL);
 }
 
-int user_keys_get(struct user_keys *ret, const struct mosixd *d, uint32_t uid, struct err *e)
+/* The file may have changed. But a slow disk must fail no checkpoint or restore. */
+static int refresh_secret(uint8_t secret[KEY_SIZE])
 {
 	static struct disk_task loader = {.work = load_secret};
-	int r = disk_task_call(&loader);
+	static bool is_known;
+	const int r = disk_task_call(&loader);
+
+	if (r == 0)
+		memcpy(secret, loaded, KEY_SIZE);
+	if (r != -ETIMEDOUT)
+		is_known = r == 0;
+	return is_known ? 0 : r;
+}
+
+int user_keys_get(struct user_keys *ret, const struct mosixd *d, uint32_t uid, struct err *e)
+{
+	static uint8_t secret[KEY_SIZE];
+	int r = refresh_secret(secret);
 	char label[32];
 
 	snprintf(label, sizeof(label), "checkpoints of %u", uid);
-	if (r == 0) {
-		r = key_derive(loaded, label, ret->home);
-		explicit_bzero(loaded, sizeof(loaded));
-	}
+	if (r == 0)
+		r = key_derive(secret, label, ret->home);
 	if (r == 0)
 		r = key_derive(d->config.checkpoint_key, label, ret->cluster);
 	return r < 0 ? err_sys(e, r, "Cannot use " SECRET_FILE " (64 hex digits, mode 0600)") : 0;

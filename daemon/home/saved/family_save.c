@@ -9,7 +9,6 @@
 #include <utlist.h>
 
 #include "ckpt/checkpoint/child_files.h"
-#include "ckpt/process/family_helpers.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -184,7 +183,7 @@ static void hang_up_on_deputies(struct save *s, struct member *m)
 	for (struct client *c = s->job->d->clients.list; c; c = c->next) {
 		if (c->inside != m->job)
 			continue;
-		if (family_helper_is_deputy(c->process.pid) || process_has_ended(&c->process))
+		if (c->is_family_deputy || process_has_ended(&c->process))
 			conn_fail(c->conn, -ECONNRESET);
 		else
 			note_failure(s, m,

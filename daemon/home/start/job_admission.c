@@ -10,10 +10,8 @@
 #include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/system/proc.h"
 #include "daemon/base/admission.h"
 #include "daemon/base/clients.h"
-#include "daemon/base/confinement.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/life.h"
@@ -87,43 +85,9 @@ static int check_saved_groups(const Mosix__JobSpec *s, struct err *e)
 
 /* ------------------------------------------------------------------ new jobs */
 
-#define ANCESTORS_MAX 64
-
-/* The PID comes with the report of the start, which the job's first request may overtake. */
-static pid_t find_init(const struct copy *copy, pid_t descendant)
-{
-	struct proc_stat st;
-
-	if (copy->init_pid)
-		return copy->init_pid;
-	for (int i = 0; i < ANCESTORS_MAX && proc_stat(descendant, &st) == 0; i++) {
-		if (st.parent == copy->process.pid)
-			return descendant;
-		descendant = st.parent;
-	}
-	return 0;
-}
-
-const char *job_find_confinement(const struct client *c, const struct copy *copy)
-{
-	return confinement_find_in_job(c->process.pid, find_init(copy, c->process.pid));
-}
-
-static const char *find_confinement(const struct client *c)
-{
-	const struct job *host = jobs_find(c->d, c->inside);
-	const struct copy *copy = host ? copies_find(c->d, host->id, host->copy.gen) : NULL;
-
-	if (c->caller)
-		return c->caller->confinement;
-	if (!c->inside)
-		return confinement_find(c->process.pid);
-	return copy ? job_find_confinement(c, copy) : NULL;
-}
-
 static int check_confinement(const struct client *c, struct err *e)
 {
-	const char *words = find_confinement(c);
+	const char *words = c->caller ? c->caller->confinement : c->confinement;
 
 	if (words)
 		return err_set(e, -EPERM,

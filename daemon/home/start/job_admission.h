@@ -9,10 +9,6 @@
 
 #include "daemon/home/jobs.h"
 
-struct copy;
-
-/* Returns the result of confinement_find_in_job() for a local client inside @copy. */
-const char *job_find_confinement(const struct client *c, const struct copy *copy);
 /*
  * Checks the caller of a new job, whose IDs @s has already, and may take groups out of @s. Returns
  * 0, or a negative errno with @e set.
