@@ -282,7 +282,8 @@ int engine_restore(struct engine *en, const struct engine_restore *r)
 	m->has_own_network = m->own_network = r->own_network;
 	m->has_was_parked = m->was_parked = r->was_parked;
 	m->has_at_home = m->at_home = r->at_home;
-	m->has_home_ns = m->has_home_mountinfo = r->home.ns > 0;
+	m->has_home_ns = r->home.ns > 0;
+	m->has_home_mountinfo = m->has_home_ns && !r->away_from;
 	m->has_away_from = r->away_from != 0;
 	m->away_from = r->away_from;
 	m->home_ns = r->home.ns;

@@ -2,6 +2,7 @@
 /* Compares a job's mounts with its home's, and adds and removes mounts; see later_mounts.h. */
 #include "ckpt/files/later_mounts.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -18,12 +19,14 @@
 
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/child.h"
+#include "common/system/cpu_mask.h"
 #include "common/system/proc.h"
 
 #define HANG_SECONDS 10
@@ -80,10 +83,76 @@ static bool has_equal(const struct mount_table *table, const struct mountinfo *m
 	return false;
 }
 
-static bool is_missing(const struct mount_table *job, const struct mountinfo *of_home)
+bool later_mounts_hides_nothing(const char *point)
 {
-	return mount_point_is_valid(of_home->point) && strcmp(of_home->type, MOUNT_TYPE_MFS) != 0 &&
-	       !has_equal(job, of_home, true);
+	static const char *const empty[] = {
+		"/proc/fs/nfsd",       "/proc/sys/fs/binfmt_misc", "/sys/firmware/efi/efivars",
+		"/sys/fs/bpf",         "/sys/fs/cgroup",           "/sys/fs/fuse/connections",
+		"/sys/fs/pstore",      "/sys/fs/resctrl",          "/sys/fs/selinux",
+		"/sys/kernel/config",  "/sys/kernel/debug",        "/sys/kernel/security",
+		"/sys/kernel/tracing",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(empty); i++)
+		if (path_is_within(point, empty[i]))
+			return true;
+	return false;
+}
+
+/* A job's /proc has none of the node's processes. */
+static bool is_of_process(const char *point)
+{
+	return !strncmp(point, "/proc/", strlen("/proc/")) && isdigit(point[strlen("/proc/")]);
+}
+
+/* Each mount of proc or sysfs may have a device of its own. */
+static bool has_same_files(const struct mountinfo *a, const struct mountinfo *b)
+{
+	return a->device == b->device || (!strcmp(a->type, b->type) &&
+					  (!strcmp(a->type, "proc") || !strcmp(a->type, "sysfs")));
+}
+
+/* Returns the rest of @path after @tree, which holds it. */
+static const char *path_below(const char *path, const char *tree)
+{
+	return path + (tree[1] || !path[1] ? strlen(tree) : 0);
+}
+
+/* True if @m shows just what @below has at that place, as the read-only /proc/sys of containers. */
+static bool is_bound_on_itself(const struct mountinfo *m, const struct mountinfo *below)
+{
+	return has_same_files(m, below) && path_is_within(m->root, below->root) &&
+	       path_is_within(m->point, below->point) &&
+	       !strcmp(path_below(m->root, below->root), path_below(m->point, below->point));
+}
+
+/* True if the job has, at the point of its node's mount @m, a file system that @m lies on. */
+static bool sees_below(const struct mount_table *node, const struct mount_table *job,
+		       const struct mountinfo *m)
+{
+	const struct mountinfo *of_job = mount_table_holder(job, m->point), *below = m;
+
+	if (!of_job || is_cover(of_job) || later_mounts_hides_nothing(m->point) ||
+	    is_of_process(m->point))
+		return false;
+	/* A container that was built in advance has no /proc yet. */
+	if (path_is_of_node(m->point) && !path_is_of_node(of_job->point))
+		return false;
+	/* NFS mounts its server's further file systems by itself, also in the job. */
+	if (mount_type_is_nfs(of_job->type) && mount_type_is_nfs(m->type))
+		return false;
+	/* The list may have changed while it was read, and so have a cycle. */
+	for (size_t i = 0; i < node->count && (below = mount_table_by_id(node, below->parent)); i++)
+		if (has_same_files(below, of_job))
+			return !is_bound_on_itself(m, below);
+	return false;
+}
+
+static bool is_missing(const struct mount_table *node, const struct mount_table *job,
+		       const struct mountinfo *m, bool at_home)
+{
+	return m->point[1] && strcmp(m->type, MOUNT_TYPE_MFS) != 0 && !has_equal(job, m, true) &&
+	       ((at_home && mount_point_is_valid(m->point)) || sees_below(node, job, m));
 }
 
 static bool is_stale(const struct mount_table *home, const struct mountinfo *of_job)
@@ -118,15 +187,28 @@ static const Mosix__MountRule *find_rule(const Mosix__MountRules *rules, const c
 	return found;
 }
 
-/* No rule concerns /proc or /sys, where a family's child may have files of home. */
+/* No rule concerns the trees that each node provides itself. */
 static bool is_bind(const struct mountinfo *m)
 {
-	return m->shared && !path_is_within(m->point, "/proc") && !path_is_within(m->point, "/sys");
+	return m->shared && !path_is_of_node(m->point) && !is_cover(m);
 }
 
-static bool is_stale_away(const Mosix__MountRules *rules, const struct mountinfo *m)
+/* A family's child may have a file system there, with files that describe its home's CPUs. */
+static bool shows_home_cpus(const struct mount_table *job, const struct mountinfo *m)
 {
-	return is_bind(m) && !find_rule(rules, m->point);
+	const struct mountinfo *cpus = mount_table_at(job, CPU_TOPOLOGY_DIR "/cpu");
+
+	return cpus && (path_is_within(m->point, cpus->point) || m->device == cpus->device);
+}
+
+static bool is_stale_away(const Mosix__MountRules *rules, const struct mount_table *node,
+			  const struct mount_table *job, const struct mountinfo *m)
+{
+	if (is_bind(m))
+		return !find_rule(rules, m->point);
+	if (shows_home_cpus(job, m))
+		return false;
+	return is_cover(m) ? !mount_table_at(node, m->point) : is_stale(node, m);
 }
 
 /*
@@ -156,15 +238,18 @@ static bool needs_bind(const Mosix__MountRules *rules, const struct mount_table 
 }
 
 unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
+				       const struct mount_table *node,
 				       const struct mount_table *job)
 {
 	unsigned int found = 0;
 
+	for (size_t i = 0; i < node->count; i++)
+		found |= is_missing(node, job, &node->lines[i], false) ? LATER_MOUNTS_MISSING : 0;
 	for (size_t i = 0; rules && i < rules->n_list; i++)
 		found |= needs_bind(rules, job, rules->list[i]) ? LATER_MOUNTS_UNBOUND : 0;
 	for (const struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
 		found |= wanted_flags(rules, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
-		found |= is_stale_away(rules, m) ? LATER_MOUNTS_STALE : 0;
+		found |= is_stale_away(rules, node, job, m) ? LATER_MOUNTS_STALE : 0;
 	}
 	return found;
 }
@@ -175,7 +260,7 @@ unsigned int later_mounts_compare(const struct mount_table *home, const struct m
 	unsigned int found = 0;
 
 	for (size_t i = 0; i < home->count; i++)
-		found |= is_missing(job, &home->lines[i]) ? LATER_MOUNTS_MISSING : 0;
+		found |= is_missing(home, job, &home->lines[i], true) ? LATER_MOUNTS_MISSING : 0;
 	for (const struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
 		found |= wanted_flags(rules, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
 		found |= is_stale(home, m) ? LATER_MOUNTS_STALE : 0;
@@ -187,7 +272,8 @@ unsigned int later_mounts_compare(const struct mount_table *home, const struct m
 
 /*
  * The kernel passes an automounter's mounts on at any time. So a mount is missing only if home had
- * it before the job's list was read, and stale only if home lacks it afterwards.
+ * it before the job's list was read, and stale only if home lacks it afterwards. Away from home,
+ * the list is that of the job's node.
  */
 struct update {
 	const struct later_mounts_job *job;
@@ -273,11 +359,13 @@ static int add_mount(const struct update *u, const struct mountinfo *m)
 	const unsigned int depth = is_automounter(m) ? AT_RECURSIVE : 0;
 	_cleanup_fd_ int source = open_in(u->job->home_ns, m->point), tree = -1, target = -1;
 	const mode_t type = source < 0 ? 0 : find_type(source, "", m);
+	/* A mount in same_trees could give more than the node's exports allow. */
+	const bool covers = needs_cover(m) || (u->job->away_from && !path_is_of_node(m->point));
 
 	if (!is_wanted(u, m, type))
 		return 0;
-	tree = needs_cover(m) ? make_cover(type)
-			      : open_tree(source, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | depth);
+	tree = covers ? make_cover(type)
+		      : open_tree(source, "", AT_EMPTY_PATH | OPEN_TREE_CLONE | depth);
 	if (tree < 0 || set_attributes(u, tree, is_automounter(m) ? MS_SLAVE : MS_PRIVATE) < 0 ||
 	    set_attributes(u, tree, MS_SHARED) < 0)
 		return -errno;
@@ -295,7 +383,8 @@ static void add_missing(const struct update *u)
 		const struct mountinfo *m = &u->home_before.lines[i];
 		int r;
 
-		if (!is_missing(&u->of_job, m) || (added && path_is_within(m->point, added)))
+		if (!is_missing(&u->home_before, &u->of_job, m, !u->job->away_from) ||
+		    (added && path_is_within(m->point, added)))
 			continue;
 		r = add_mount(u, m);
 		if (r > 0 && is_automounter(m))
@@ -378,9 +467,11 @@ static int update_away(struct update *u)
 		const struct mountinfo *m = &u->of_job.lines[i];
 
 		adjust_flags(u, m);
-		if (is_stale_away(u->rules, m))
+		if (is_stale_away(u->rules, &u->home_before, &u->of_job, m))
 			remove_mount(u, m);
 	}
+	if (r == 0)
+		add_missing(u);
 	return r;
 }
 
@@ -401,10 +492,8 @@ static int read_table(struct mount_table *ret, int self, int ns)
 
 static int update_at_home(struct update *u, int self)
 {
-	int r = read_table(&u->home_before, self, u->job->home_ns);
+	int r = read_job(u);
 
-	if (r == 0)
-		r = read_job(u);
 	if (r == 0)
 		r = read_table(&u->home_after, self, u->job->home_ns);
 	if (r == 0)
@@ -426,11 +515,15 @@ static int update_mounts(const struct later_mounts_job *job)
 {
 	_cleanup_(update_done) struct update u = {.job = job, .mountinfo = -1};
 	_cleanup_fd_ int self = open("/proc/self", O_PATH | O_CLOEXEC);
+	int r;
 
 	if (self < 0)
 		return -errno;
 	if (job->away_from)
 		u.rules = mount_rules_load(job->away_from);
+	r = read_table(&u.home_before, self, job->home_ns);
+	if (r < 0)
+		return r;
 	u.mountinfo = open_table(self, job->ns);
 	if (u.mountinfo < 0)
 		return u.mountinfo;

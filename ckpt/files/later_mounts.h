@@ -7,6 +7,9 @@
  * In place of one of the kernel's file systems, such as proc, a job at home gets a cover: an empty
  * directory, or a file that nobody can open.
  *
+ * On every node, a job also gets each mount of that node below which it would otherwise look, as in
+ * /sys or in home's /dev/shm. In the node's same_trees it gets a cover instead.
+ *
  * A later mount is marked as shared, which tells it from the container's mounts, as those are
  * private. It has no peers. Only an automounter is a slave of home's, so that the kernel passes on
  * what it mounts. In a move, a later mount counts as a part of the container's mount above it
@@ -29,14 +32,18 @@ enum later_mounts_difference {
 	LATER_MOUNTS_UNBOUND = 4, /* away from home, it lacks a bind */
 };
 
+/* True if @point is one of the directories that Linux keeps empty for a mount, or lies in one. */
+bool later_mounts_hides_nothing(const char *point);
+
 /* Returns the flags of enum later_mounts_difference. */
 unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job);
-/* The same for a job away from its home, which has the @rules. They may be NULL. */
+/* The same for a job on another @node. Its home has the @rules, which may be NULL. */
 unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,
+				       const struct mount_table *node,
 				       const struct mount_table *job);
 
 struct later_mounts_job {
-	int home_ns, ns; /* descriptors of the mount namespaces of mosixd (or -1), and of the job */
+	int home_ns, ns; /* descriptors of the mount namespaces of mosixd and of the job */
 	struct file_user user;
 	bool in_restore;    /* the mounts must follow no symbolic links yet (symlinks.h) */
 	bool has_files;     /* its program may use files already, so it gets no new bind */

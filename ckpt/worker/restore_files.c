@@ -189,45 +189,15 @@ int destination_prepare_files(struct destination *d)
 	return r < 0 ? r : prepare_ghosts(d);
 }
 
-/* Returns the container's mount at or above @point. */
-static const Worker__Mount *find_holder(const struct destination *d, const char *point)
-{
-	const Worker__Mount *found = NULL;
-
-	for (size_t i = 0; i < d->cmd->n_mounts; i++) {
-		const Worker__Mount *m = d->cmd->mounts[i];
-
-		if (path_is_within(point, m->mountpoint) &&
-		    (!found || path_is_within(m->mountpoint, found->mountpoint)))
-			found = m;
-	}
-	return found;
-}
-
-/* True if a mount that the container lacks needs a bind. Other moves need no child for it. */
-static bool has_later_rule(const struct destination *d, const Mosix__MountRules *rules)
-{
-	for (size_t i = 0; rules && i < rules->n_list; i++) {
-		const Mosix__MountRule *rule = rules->list[i];
-		const Worker__Mount *m = find_holder(d, rule->point);
-
-		if (m && !strcmp(m->mountpoint, rule->point))
-			continue;
-		if (rule->no_exec || rule->no_symlinks || (m && (m->no_exec || m->no_symlinks)))
-			return true;
-	}
-	return false;
-}
-
 static int update_later_mounts(struct destination *d, bool in_restore)
 {
 	const uint32_t away_from = d->cmd->away_from;
 	_cleanup_fd_ int ns =
 		in_restore ? later_mounts_open_restored(d->init) : proc_open(d->init, "ns/mnt");
-	_cleanup_fd_ int home_ns = away_from ? -1 : tasks_copy_fd(getppid(), d->cmd->home_ns);
+	_cleanup_fd_ int home_ns = tasks_copy_fd(getppid(), d->cmd->home_ns);
 	const struct later_mounts_job job = {home_ns,    ns,          d->user,
 					     in_restore, !in_restore, away_from};
-	int r = MIN(ns, away_from ? 0 : home_ns);
+	int r = MIN(ns, home_ns);
 
 	if (r >= 0)
 		r = later_mounts_update(&job);
@@ -236,10 +206,7 @@ static int update_later_mounts(struct destination *d, bool in_restore)
 
 int destination_add_later_mounts(struct destination *d)
 {
-	_cleanup_(msg_freep) void *rules =
-		d->cmd->away_from ? mount_rules_load(d->cmd->away_from) : NULL;
-
-	return d->cmd->has_home_ns || has_later_rule(d, rules) ? update_later_mounts(d, true) : 0;
+	return d->cmd->has_home_ns ? update_later_mounts(d, true) : 0;
 }
 
 int destination_restrict_later_mounts(struct destination *d)
@@ -247,7 +214,7 @@ int destination_restrict_later_mounts(struct destination *d)
 	_cleanup_(mount_table_done) struct mount_table job = {0};
 	const int r = mount_table_read(&job, d->init);
 
-	if (!d->cmd->has_home_ns && !d->cmd->away_from)
+	if (!d->cmd->has_home_ns)
 		return 0;
 	for (size_t i = 0; r == 0 && i < job.count; i++)
 		if (job.lines[i].shared)

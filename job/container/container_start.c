@@ -18,9 +18,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "ckpt/files/later_mounts.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
@@ -244,11 +246,33 @@ static pid_t start_fresh(const struct container *c, const struct container_start
 	return r;
 }
 
+/* Returns true and sets @e if a mount of the node covers a part of its /proc. */
+static bool is_proc_covered(struct err *e)
+{
+	_cleanup_(mount_table_done) struct mount_table t = {0};
+
+	(void)mount_table_read(&t, 0);
+	for (size_t i = 0; i < t.count; i++) {
+		const char *point = t.lines[i].point;
+
+		if (!path_is_within(point, "/proc") || !strcmp(point, "/proc") ||
+		    later_mounts_hides_nothing(point))
+			continue;
+		err_set(e, -EPERM,
+			"cannot mount the job's /proc, because a mount covers %s on its node; ask "
+			"the administrator to unmount that, or use another node",
+			point);
+		return true;
+	}
+	return false;
+}
+
+/* Such a job's /proc comes only with its start, which is too late to cover anything there. */
 static pid_t start_ready(const struct container_start *s, const int *fds)
 {
 	const pid_t waiting = ready_init_pid(s->ready);
 	struct err ignored;
-	int r = apply_privileged_setup(waiting, s, &ignored);
+	int r = is_proc_covered(&ignored) ? -EPERM : apply_privileged_setup(waiting, s, &ignored);
 
 	if (r >= 0 && s->add_mounts)
 		r = s->add_mounts(s->mounts_arg, waiting, &ignored);
@@ -293,6 +317,9 @@ static void explain_container(const struct container *c, uint32_t detail, int er
 		[STEP_STDIO] = "cannot open the job's standard input and output",
 	};
 
+	/* Linux then gives a user namespace no new one, unless an uncovered proc is elsewhere. */
+	if (detail == STEP_PROC && error == EPERM && is_proc_covered(e))
+		return;
 	if (detail >= STEP_MOUNT && detail - STEP_MOUNT < c->mount_count)
 		err_sys(e, -error, "cannot mount the job's %s",
 			c->mounts[detail - STEP_MOUNT].mountpoint);

@@ -27,7 +27,7 @@ struct mount_watch {
 	int home_ns, ns; /* the mount namespaces of mosixd and of the job */
 	int mountinfo;   /* of @home_ns */
 	int changes;     /* epoll on it: the file is always readable, so only edges count */
-	int rule_changes, job_mountinfo; /* take its place in that epoll away from home */
+	int rule_changes, job_mountinfo; /* join it in that epoll away from home */
 	int pidfd;                       /* of the child that updates the job's mounts */
 	ev_io changes_io, child_io;
 	ev_timer pause, retry;
@@ -46,17 +46,16 @@ static struct later_mounts_job job_of(const struct mount_watch *w, int ns, bool 
 /* Returns the flags of enum later_mounts_difference, or 0 if process @init has ended. */
 static unsigned int difference(const struct mount_watch *w, pid_t init)
 {
-	_cleanup_(mount_table_done) struct mount_table home = {0}, job = {0};
+	_cleanup_(mount_table_done) struct mount_table node = {0}, job = {0};
 	_cleanup_(msg_freep) void *rules = NULL;
 
-	if (!init || mount_table_read(&job, init) < 0)
+	if (!init || mount_table_read(&job, init) < 0 ||
+	    mount_table_read_fd(&node, w->mountinfo) < 0)
 		return 0;
 	if (job_copy_is_at_home(w->copy))
-		return mount_table_read_fd(&home, w->mountinfo) < 0
-			       ? 0
-			       : later_mounts_compare(&home, &job);
+		return later_mounts_compare(&node, &job);
 	rules = mount_rules_load(jobid_home(w->copy->job));
-	return later_mounts_compare_away(rules, &job);
+	return later_mounts_compare_away(rules, &node, &job);
 }
 
 /* Further changes wait in the epoll instance until the child has ended and the pause is over. */
@@ -164,7 +163,9 @@ int mount_watch_start(struct mount_watch *w, int ns)
 	w->changes = epoll_create1(EPOLL_CLOEXEC);
 	if (w->changes < 0)
 		return -errno;
-	r = job_copy_is_at_home(w->copy) ? watch_edges(w, w->mountinfo) : watch_away(w);
+	r = watch_edges(w, w->mountinfo);
+	if (r == 0 && !job_copy_is_at_home(w->copy))
+		r = watch_away(w);
 	if (r == 0)
 		ev_timer_again(event_loop, &w->pause);
 	return r;

@@ -239,6 +239,54 @@ kernel_covers() {
 }
 try "nor what one of the kernel's file systems covers" kernel_covers
 
+# Each marker that the job reads must be one that a plain process reads too.
+node_covers() {
+	local files="/dev/shm/covered /dev/shm/covered-dir/file /run/lock/covered /dev/covered"
+	local show="cat $files 2>/dev/null | xargs; ls /sys/class/mem /sys/class/misc | xargs"
+	on_exit "each_node_up sh -c 'umount -l $files /dev/shm/covered-dir /sys/class/m[ei]*; rm -rf $files /dev/shm/covered-dir' 2>/dev/null"
+	lab sh n1 sh -ec "mkdir /dev/shm/covered-dir; echo secret | tee $files; echo cover >$top/cover
+		for f in /dev/shm/covered /run/lock/covered /dev/covered; do mount --bind $top/cover \$f; done
+		mount -t tmpfs tmpfs /dev/shm/covered-dir"
+	for n in n1 n2; do lab sh $n sh -ec "mount -t tmpfs tmpfs /sys/class/mem; touch /sys/class/mem/$n"; done
+	assert_eq "$(lab sh -u alice n1 mosix-run -h --home-shm sh -c "$show")" "$(lab sh -u alice n1 sh -c "$show")"
+	assert_eq "$(lab sh -u alice n1 mosix-run -n n2 --home-shm sh -c 'cat /dev/shm/covered; ls /dev/shm/covered-dir; ls /sys/class/mem' | xargs)" "cover n2"
+	shell_start node -n n1
+	for n in n2 n1 n2; do
+		job_move node $n
+		assert_eq "$(in_job 'ls /sys/class/mem')" $n
+	done
+	lab sh n2 mount -t proc proc /sys/class/misc
+	wait_for 10 job_says "ls /sys/class/misc" ""
+	lab sh n2 umount /sys/class/misc /sys/class/mem
+	wait_for 10 job_says "ls -d /sys/class/mem/null /sys/class/misc/fuse | wc -l" 2
+	shell_end
+	lab sh n1 sh -ec "umount -l /dev/covered /dev/shm/covered* /run/lock/covered /sys/class/mem"
+}
+try "nor what its node covers in /sys, /dev and /run" node_covers
+
+covered_same_tree() {
+	on_exit 'lab sh n2 umount -q /usr/share/doc'
+	lab sh n1 sh -c 'printf "[cluster]\nsame_trees = /usr\n" >>/etc/mosix/mosixd.conf; systemctl reload mosixd'
+	lab sh n2 mount -t tmpfs tmpfs /usr/share/doc
+	assert_eq "$(lab sh -u alice n1 mosix-run -n n2 ls /usr/share/doc | wc -l)" 0
+	lab sh n2 umount /usr/share/doc
+	assert_match "$(lab sh -u alice n1 mosix-run -n n2 ls /usr/share/doc | wc -l)" '^[1-9]'
+	lab sh n1 sh -c 'sed -i "\$d" /etc/mosix/mosixd.conf; systemctl reload mosixd'
+}
+try "or in one of same_trees" covered_same_tree
+
+covered_proc() {
+	local said read
+	lab sh n1 mount --bind /dev/null /proc/cmdline
+	said=$(lab sh -u alice n1 mosix-run -n n1 cat /proc/cmdline 2>&1) || true
+	lab sh n1 sh -c "mkdir $top/proc; mount -t proc proc $top/proc"
+	read=$(lab sh -u alice n1 mosix-run -n n1 sh -c 'cat /proc/cmdline 2>/dev/null; echo ran') || true
+	lab sh n1 umount /proc/cmdline $top/proc
+	assert_match "$said" "a mount covers /proc/cmdline"
+	assert_eq "$read" ran "beside an uncovered proc"
+}
+try "a covered file in /proc stays covered, or the refused start names it" covered_proc
+
 # A chroot has such mounts. mosixd learns of this one in the background, a second later at most.
 below_kernel_mount() {
 	local until=$((SECONDS + 3))

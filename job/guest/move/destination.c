@@ -146,9 +146,8 @@ static int start_restore(struct guest *g, const struct engine_event *ev, struct 
 	restore.inherit_count = destination.inherit_count;
 	restore.checkpoint = !g->copy.machine.move;
 	restore.at_home = job_copy_is_at_home(&g->copy);
-	if (restore.at_home)
-		restore.home = mount_watch_home(g->mounts);
-	else
+	restore.home = mount_watch_home(g->mounts);
+	if (!restore.at_home)
 		restore.away_from = jobid_home(g->copy.job);
 	restore.scheduling = g->copy.spec->scheduling;
 	restore.own_network = g->copy.spec->network != NULL;

@@ -137,6 +137,7 @@ static void test_automount_in_place(void **state)
 #define ROOT "1 0 8:0 / / rw - ext4 /dev/sda rw\n"
 #define DISK(id, device, tags) #id " 1 8:" #device " / /data rw " tags "- ext4 /dev/sdb rw\n"
 #define TRIGGER(id, tags) #id " 1 0:9 / /data rw " tags "- autofs systemd-1 rw\n"
+#define PROC(device) ROOT "2 1 0:" #device " / /proc rw - proc proc rw\n"
 #define LATER "shared:5 master:2 "
 
 static void test_differences(void **state)
@@ -166,6 +167,14 @@ static void test_differences(void **state)
 		{ROOT "2 1 0:2 /version /secret rw - proc proc rw\n",
 		 ROOT "7 1 0:5 /null /secret rw " LATER "- devtmpfs udev rw\n", 0},
 		{ROOT "2 1 0:2 / /mfs rw - fuse.mfs mosix rw\n", ROOT, 0},
+		{PROC(4) "3 2 0:6 / /proc/acpi rw - tmpfs tmpfs rw\n", PROC(5),
+		 LATER_MOUNTS_MISSING},
+		{PROC(4) "3 2 0:4 /version /proc/cmdline rw - proc proc rw\n", PROC(5),
+		 LATER_MOUNTS_MISSING},
+		{PROC(4), ROOT, 0},
+		{PROC(4) "3 2 0:4 /sys /proc/sys ro - proc proc rw\n", PROC(5), 0},
+		{PROC(4) "3 2 0:6 / /proc/12 rw - tmpfs tmpfs rw\n", PROC(5), 0},
+		{PROC(4) "3 2 0:6 / /proc/fs/nfsd rw - nfsd nfsd rw\n", PROC(5), 0},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
