@@ -236,6 +236,8 @@ while os.write(log, b"old\n"): time.sleep(0.1)' /mfs/n3$file)
 	wait_for 30 no_link_down
 	kill_job
 	assert_eq "$(here mosix-run -n n2 sh -c "echo last >>/mfs/n3$file; tail -n 2 /mfs/n3$file" | xargs)" "new last"
+	wait_for 10 log_has n1 "Job $job: .*could not store"
+	assert_eq "$(here mosixctl explain "$job" | grep -c 'could not store')" 0 "notices about the old copy"
 }
 try "nor does a copy change the files of a third node" late_at_third_node
 

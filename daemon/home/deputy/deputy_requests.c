@@ -13,6 +13,7 @@
 #include "common/hash.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/mfs/lost_copies.h"
 #include "common/net/message.h"
 #include "common/system/proc.h"
 #include "daemon/base/clients.h"
@@ -41,6 +42,8 @@ int deputy_on_notice(struct mosixd *d, uint32_t from, const Mosix__JobNotice *m)
 	if (jobid_home(m->job) != d->config.self || !m->text)
 		return -EPROTO;
 	log_warn("Job %s: %s", jobid_str(m->job).s, m->text);
+	if (lost_copy_exists(from, jobid_seq(m->job)))
+		return 0; /* it concerns a copy that was given up, whose writes are meant to fail */
 	if (j)
 		save_notice_hold(j, m->text);
 	if (j && !j->client && j->spec->automatic)
