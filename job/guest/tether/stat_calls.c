@@ -63,27 +63,22 @@ const char *stat_call_explain(int error)
 				: strerror(-error);
 }
 
+/* Its signals are blocked. One would stop it, while its tracer waits for its end. */
 static int try_tether(void *unused)
 {
 	struct sock_filter allow = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW);
 	const struct sock_fprog filter = {1, &allow};
-	sigset_t all;
 
-	/* A signal would stop it, while its tracer waits for its end. */
-	sigfillset(&all);
-	(void)sigprocmask(SIG_SETMASK, &all, NULL);
 	return ptrace(PTRACE_TRACEME, 0, NULL, NULL) < 0 ||
 	       syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, TETHER_FLAGS, &filter) < 0;
 }
 
 int stat_calls_check_node(struct err *e)
 {
-	_Alignas(16) static char stack[64 << 10];
-	const pid_t child =
-		clone(try_tether, stack + sizeof(stack), CLONE_VM | CLONE_VFORK | SIGCHLD, NULL);
+	const pid_t child = child_vfork(try_tether, NULL);
 
 	if (child < 0)
-		return err_sys(e, -errno, "cannot start a process");
+		return err_sys(e, child, "cannot start a process");
 	if (child_wait(child) == 0)
 		return 0;
 	return err_set(e, -ENOTSUP,
