@@ -66,12 +66,15 @@ int disk_task_wait(struct disk_task *t)
 static bool join_in_time(const struct disk_task *t)
 {
 	const int64_t now = clock_ms();
-	struct timespec end;
+	int64_t end_ms;
 	int r;
 
 	patience_ms = MIN(patience_ms + now - reckoned_ms, PATIENCE_MS);
-	end = clock_deadline(MAX(MIN(patience_ms, t->deadline_ms - now), 0));
-	r = pthread_clockjoin_np(t->thread, NULL, CLOCK_MONOTONIC, &end);
+	end_ms = clock_read_nsec(CLOCK_REALTIME) / 1000000 +
+		 MAX(MIN(patience_ms, t->deadline_ms - now), 0);
+	/* ThreadSanitizer does not know pthread_clockjoin_np(). */
+	r = pthread_timedjoin_np(t->thread, NULL,
+				 &(struct timespec){end_ms / 1000, end_ms % 1000 * 1000000});
 	reckoned_ms = clock_ms();
 	patience_ms = MAX(patience_ms - (reckoned_ms - now), 0);
 	return r == 0;
