@@ -1,5 +1,5 @@
 project('mosix', 'c',
-  version: '0.9.1',
+  version: '0.10.0',
   license: 'GPL-2.0-or-later',
   meson_version: '>= 1.0',
   subproject_dir: 'conf/subprojects',

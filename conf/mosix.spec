@@ -5,7 +5,7 @@
 %global __provides_exclude_from ^%{_libexecdir}/mosix/
 
 Name:           mosix
-Version:        0.9.1
+Version:        0.10.0
 Release:        1%{?dist}
 Summary:        Makes a group of Linux machines work like one
 License:        GPL-2.0-or-later

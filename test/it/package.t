@@ -285,7 +285,7 @@ try "a purge keeps the map, the keys, a changed configuration and what is mounte
 campaign || exit 0
 # VERSION:COMMIT, the oldest first
 releases=(0.1.0:96bdc95 0.2.0:af9d0f1 0.3.0:e7d3143 0.4.0:5eaa557 0.5.0:48f59e1 0.6.0:fdb0bf9 0.7.0:a2daad5
-	0.8.0:5ce0308 0.9.0:8b388e0)
+	0.8.0:5ce0308 0.9.0:8b388e0 0.9.1:87c2be3)
 git -c safe.directory="*" -C "$test_dir/../.." cat-file -e "${releases[0]#*:}" 2>/dev/null || {
 	echo "# SKIP upgrades from old versions: this checkout has no history"
 	exit 0
