@@ -1,7 +1,7 @@
 # Builds /mfs, the cluster file system: wire protocol, server, FUSE client and mount helper.
 
 lib_mfs_wire = static_library('mfs-wire',
-  'wire/block_hash.c', 'wire/job_groups.c', 'wire/retire.c', 'wire/upgrade.c',
+  'wire/block_hash.c', 'wire/job_groups.c', 'wire/upgrade.c',
   'wire/daemon_link.c', 'wire/kernel_features.c', 'wire/name_set.c', 'wire/sockets.c', 'wire/program.c', 'wire/status_rows.c', 'wire/wire.c',
   include_directories: root_inc,
   dependencies: [dep_tls, dep_proto, dependency('libxxhash').as_system()],

@@ -213,16 +213,6 @@ static void *unpack_frame(const struct chan_frame *f, enum phase phase)
 	return msg_unpack(message_info(f->type)->descriptor, f->body, f->len);
 }
 
-/* The version that could first upgrade itself was also the first to apply the exports to jobs. */
-static void note_unaware_helper(struct mosixd *d)
-{
-	d->unaware_helper = NULL;
-	for (size_t i = 0; i < SLOTS; i++) {
-		if (!mfs_upgrade_is_built_in(d->mfs->slots[i].upgrade))
-			d->unaware_helper = d->mfs->slots[i].title;
-	}
-}
-
 static bool are_upgrades_done(const struct mosixd *d)
 {
 	for (size_t i = 0; i < SLOTS; i++)
@@ -235,7 +225,6 @@ static void slot_on_hello(struct mfs_slot *s, const Mosix__MfsHello *m)
 {
 	s->detector.reports_count = m->counts;
 	mfs_upgrade_on_hello(s->upgrade, m);
-	note_unaware_helper(s->d);
 	if (are_upgrades_done(s->d))
 		jobs_cgroup_note_new_helpers();
 }
@@ -513,7 +502,6 @@ int mfs_new(struct mosixd *d, struct err *e)
 	slot_init(d, CLIENT, "mosix-mfs", LIBEXECDIR "/mosix-mfs", "--kept", CONF_MFS_MOUNT);
 	if (!d->mfs->slots[SERVER].upgrade || !d->mfs->slots[CLIENT].upgrade)
 		return err_sys(e, -ENOMEM, "Cannot supervise the file-system processes");
-	note_unaware_helper(d);
 	second_tick_start(d->loop, &d->mfs->tick, supervise_client, d);
 	return local_socket_new(&d->mfs->socket, d, CONF_MFS_SOCK, 0600, stranger_accept, e);
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Replaces a mosix-mfsd or mosix-mfs that runs old code (daemon/base/replacement.h). The process
- * executes the new program itself if it can (mfsfuse/wire/upgrade.h). Otherwise the new program
- * kills it at a safe moment (mfsfuse/wire/retire.h), and the daemon restarts it.
+ * executes the new program itself (mfsfuse/wire/upgrade.h).
  */
 #ifndef MOSIX_DAEMON_MFS_UPGRADE_H
 #define MOSIX_DAEMON_MFS_UPGRADE_H
@@ -26,8 +25,6 @@ struct mfs_supervised {
 /* Returns NULL if out of memory. */
 struct mfs_upgrade *mfs_upgrade_new(struct mosixd *d, const struct mfs_supervised *s);
 void mfs_upgrade_free(struct mfs_upgrade *u);
-/* True if the last process that has greeted is of a version that upgrades itself. */
-bool mfs_upgrade_is_built_in(const struct mfs_upgrade *u);
 /* True if the process has greeted, and runs the installed program. */
 bool mfs_upgrade_is_done(struct mfs_upgrade *u);
 void mfs_upgrade_on_hello(struct mfs_upgrade *u, const Mosix__MfsHello *m);

@@ -46,7 +46,6 @@
 #include "mfsfuse/client/ops/readdir.h"
 #include "mfsfuse/client/ops/symlink.h"
 #include "mfsfuse/client/ops/xattr.h"
-#include "mfsfuse/client/retire.h"
 #include "mfsfuse/client/session/forgetting.h"
 #include "mfsfuse/client/session/thread.h"
 #include "mfsfuse/client/session/watchdog.h"
@@ -358,7 +357,6 @@ int main(int argc, char **argv)
 		.args_doc = "MOUNTPOINT",
 		.doc = "Mounts the files of all nodes. Started by mosixd.",
 		.start = start_client,
-		.retire = client_retire,
 	};
 	int status;
 

@@ -3,7 +3,6 @@
 lib_mfs_client = static_library('mfs-client',
   'kernel_session.c',
   'restore.c',
-  'retire.c',
   'saved_copies.c',
   'base/callers.c',
   'base/mounts.c',

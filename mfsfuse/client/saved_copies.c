@@ -11,7 +11,7 @@
 #include "mfsfuse/client/cache/page_copies.h"
 #include "mfsfuse/client/inodes/inodes.h"
 
-/* The next version reads this: see UPGRADE_FORMAT. */
+/* The successor reads this: see wire/upgrade.h. */
 struct saved_copy {
 	uint64_t inode, off;
 	uint32_t uid, pad;

@@ -49,7 +49,6 @@
 #include "mfsfuse/server/survey/survey.h"
 #include "mfsfuse/server/tracker/requests.h"
 #include "mfsfuse/server/tracker/watch.h"
-#include "mfsfuse/server/upgrade/retire.h"
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 #include "mfsfuse/server/upgrade/upgrade.h"
 #include "mfsfuse/wire/daemon_link.h"
@@ -413,7 +412,6 @@ int main(int argc, char **argv)
 		.parse = parse_option,
 		.doc = "Serves the files of this node to the cluster. Started by mosixd.",
 		.start = server_start,
-		.retire = server_retire,
 	};
 	int status = program_start(&program, argc, argv);
 

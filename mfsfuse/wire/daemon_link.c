@@ -14,7 +14,6 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/config/settings.h"
-#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/channel.h"
@@ -52,8 +51,7 @@ static int say_hello(struct chan *c, const struct dlink_ops *ops, char *postpone
 	Mosix__MfsHello m = MOSIX__MFS_HELLO__INIT;
 	int r;
 
-	m.has_server = m.has_pid = m.has_counts = m.has_upgrades = true;
-	m.upgrades = TEST_NUMBER("mfs/upgrades", 1) != 0;
+	m.has_server = m.has_pid = m.has_counts = true;
 	m.postponed = postponed;
 	m.server = ops->accept != NULL;
 	m.counts = !m.server;

@@ -5,43 +5,24 @@
 #include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/prctl.h>
 
-#include "common/fd.h"
 #include "common/log.h"
 #include "common/number.h"
+#include "common/protocol.h"
 #include "common/rights/confine.h"
-#include "mfsfuse/wire/upgrade.h"
 
-enum { OPTION_RETIRE = 256, OPTION_TAKES_OVER };
+enum { OPTION_SUCCEEDS = 256 };
 
-static retire_fn *retire;
-
-static int run_retire(pid_t pid)
-{
-	struct err e;
-
-	prctl(PR_SET_NAME, "mosix-retire");
-	if (retire(pid, &e) == 0)
-		return EXIT_SUCCESS;
-	(void)fd_write_full(RETIRE_REASON_FD, e.text, strlen(e.text));
-	return EXIT_FAILURE;
-}
-
-/* Each of these options is the whole task of its process. */
+/* This option is the whole task of its process (upgrade.h). */
 static error_t parse_upgrade_option(int c, char *arg, struct argp_state *state)
 {
-	if (c == OPTION_RETIRE)
-		exit(run_retire((pid_t)number_after(arg, "", 10)));
-	if (c == OPTION_TAKES_OVER)
-		exit(number_after(arg, "", 10) <= UPGRADE_FORMAT ? EXIT_SUCCESS : EXIT_FAILURE);
+	if (c == OPTION_SUCCEEDS)
+		exit(number_after(arg, "", 10) == MOSIX_PROTOCOL ? EXIT_SUCCESS : EXIT_FAILURE);
 	return ARGP_ERR_UNKNOWN;
 }
 
 static const struct argp_option upgrade_options[] = {
-	{"retire", OPTION_RETIRE, "PID", OPTION_HIDDEN, NULL, 0},
-	{"takes-over", OPTION_TAKES_OVER, "FORMAT", OPTION_HIDDEN, NULL, 0},
+	{"succeeds", OPTION_SUCCEEDS, "PROTOCOL", OPTION_HIDDEN, NULL, 0},
 	{0},
 };
 static const struct argp upgrade_argp = {.options = upgrade_options,
@@ -78,7 +59,6 @@ int program_start(const struct program *p, int argc, char **argv)
 	};
 	struct err e = {0};
 
-	retire = p->retire;
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	/* Request buffers are allocated and freed all the time: keep their memory in the heap. */

@@ -6,7 +6,6 @@
 #include <argp.h>
 
 #include "common/err.h"
-#include "mfsfuse/wire/retire.h"
 
 struct program {
 	const char *name;
@@ -15,7 +14,6 @@ struct program {
 	const char *args_doc; /* may be NULL */
 	const char *doc;
 	int (*start)(struct err *e);
-	retire_fn *retire;
 };
 
 /*

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/protocol.h"
 #include "common/scope_lock.h"
 #include "common/system/child.h"
 
@@ -29,17 +30,17 @@ void upgrade_request(struct err *e)
  */
 static int try_program(struct err *e)
 {
-	char format[16];
-	const char *const argv[] = {program_invocation_name, "--takes-over", format, NULL};
+	char protocol[16];
+	const char *const argv[] = {program_invocation_name, "--succeeds", protocol, NULL};
 	pid_t pid;
 
-	snprintf(format, sizeof(format), "%d", UPGRADE_FORMAT);
+	snprintf(protocol, sizeof(protocol), "%d", MOSIX_PROTOCOL);
 	/* child_spawn() would search PATH for a bare name, and upgrade_execute() would not. */
 	pid = strchr(argv[0], '/') ? child_spawn(argv, -1, -1, -1) : -ENOENT;
 	if (pid < 0)
 		return err_sys(e, pid, "%s does not start", argv[0]);
 	if (child_wait(pid) > 0)
-		return err_set(e, -ENOEXEC, "%s is damaged, or too old to take over", argv[0]);
+		return err_set(e, -ENOEXEC, "%s is damaged, or has another protocol", argv[0]);
 	return 0;
 }
 

@@ -3,6 +3,9 @@
  * Lets mosix-mfs and mosix-mfsd execute the installed version of their program when the daemon asks
  * for it. The process stays the same, so its descriptors and their locks do too.
  *
+ * Only a program with the same MOSIX_PROTOCOL may succeed. So that number also covers the state
+ * that both programs leave for their successors.
+ *
  * The main thread must call execve(). If another did, the main thread would be a zombie for a
  * moment, which the daemon takes for the death of the process.
  */
@@ -10,12 +13,6 @@
 #define MOSIX_MFSFUSE_WIRE_UPGRADE_H
 
 #include "common/err.h"
-
-/*
- * The version of the state that both programs leave for their successors. Raise it when an earlier
- * program could not use that state: a running program then refuses to execute the earlier one.
- */
-#define UPGRADE_FORMAT 2
 
 /* Executes the installed program. Returns only if that is not possible now, with the reason. */
 typedef int upgrade_fn(struct err *e);

@@ -207,22 +207,15 @@ is_admitted() { [ "$(job_of "$1" n1 'echo runs')" = runs ]; }
 is_turned_away() { assert_match "$(job_of n2 n1 "cat /mfs/1$top/payroll/file")" "$1"; }
 without_views() {
 	needs_fail_points
-	trap 'lab sh n1 rm -f /run/mosix-fail/container.view /run/mosix-fail/mfs.upgrades' EXIT
+	trap 'lab sh n1 rm -f /run/mosix-fail/container.view' EXIT
 	export_mark=n2 export_only "$top/payroll n2 none"
 	lab sh n1 sh -c 'echo error >/run/mosix-fail/container.view'
 	lab sh n1 systemctl reload mosixd # drops the containers that are ready
 	is_turned_away 'exports.*mosixctl check'
 	is_admitted n3
 	lab sh n1 rm /run/mosix-fail/container.view
-
-	test_number mfs/upgrades 0 n1 # the helpers greet as old ones do
-	lab sh n1 systemctl restart mosixd
-	wait_for 20 is_admitted n3
-	wait_for 10 is_turned_away 'too old.*mosixctl check'
-	lab sh n1 sh -c 'rm /run/mosix-fail/mfs.upgrades; systemctl restart mosixd'
-	wait_for 20 is_admitted n2
 }
-try "a node whose helpers cannot apply the exports to jobs takes no job of a restricted home" without_views
+try "a node that lacks the view with the exports takes no job of a restricted home" without_views
 
 # n2 lists directories in same_trees. n1 makes the first read-only, hides a part of the second, and offers the third.
 same_trees() {

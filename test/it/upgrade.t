@@ -211,26 +211,6 @@ requests_that_never_ran() {
 }
 try "requests that an upgrade discards lose no append, and win no name that is taken" requests_that_never_ran
 
-# A stand-in for an old server sleeps with a byte in its socket.
-unread_request() {
-	lab sh n1 python3 -c 'import os, socket, subprocess, time
-ours, its = socket.socketpair()
-old = subprocess.Popen(["sleep", "60"], pass_fds=[its.fileno()])
-def retire():
-    reason, pidfd = os.memfd_create("reason"), os.pidfd_open(old.pid)
-    subprocess.run(["bash", "-c", f"exec /usr/libexec/mosix/mosix-mfsd --retire {old.pid} 3>&{reason} 4<&{pidfd}"],
-                   pass_fds=[reason, pidfd])
-    return os.pread(reason, 999, 0)
-while "nanosleep" not in open(f"/proc/{old.pid}/wchan").read(): time.sleep(0.01)
-ours.send(b"x")
-assert b"requests keep arriving" in retire() and old.poll() is None
-its.recv(1)
-assert retire() == b"" and old.wait() == -9'
-}
-test_number mfs/retire-seconds 0 n1
-try "a server that cannot upgrade itself is not killed while a request waits in its socket" unread_request
-lab sh n1 rm /run/mosix-fail/mfs.retire-seconds
-
 # A request that does not end makes the upgrade fail, so the server runs the lock request that it has held up.
 interrupted_lock() {
 	local points=/run/mosix-fail/mfs waiter writer
