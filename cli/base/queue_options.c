@@ -29,25 +29,22 @@ enum {
 };
 
 static const struct argp_option options[] = {
+	{NULL, 0, NULL, 0, "Wait for a turn in the queue:", QUEUE_OPTIONS_GROUP},
+	{"queue", 'q', NULL, 0, "wait until a node has the job's CPUs and memory free", 0},
+	{"cpus", OPT_CPUS, "N", 0, "wait for N free CPUs on one node (default: 1)", 0},
+	{"gpus", OPT_GPUS, "[MODEL:]N", 0, "wait for N free GPUs, like 1 or a100:2", 0},
+	{"after", OPT_AFTER, "JOBS", 0, "wait until these jobs have succeeded, like 1.17,1.18", 0},
 	{"memory", 'm', "SIZE", 0, "memory that the job will need (in MiB, or with K, M, G or T)",
 	 0},
 	{"time-limit", OPT_TIME_LIMIT, "TIME", 0,
 	 "end the job when it has run this long, like 90m or 1:30:00", 0},
-	{"on-end", OPT_ON_END, "COMMAND", 0, "run this shell command when the job ends or is lost",
-	 0},
-	{NULL, 0, NULL, 0, "The queue:", QUEUE_OPTIONS_GROUP},
-	{"queue", 'q', NULL, 0, "wait until a node has the job's CPUs and memory free", 0},
-	{"cpus", OPT_CPUS, "N", 0, "CPUs that the job will need (default: 1)", 0},
-	{"gpus", OPT_GPUS, "[MODEL:]N", 0, "GPUs that the job will need, like 1 or a100:2", 0},
+
+	{NULL, 0, NULL, 0, "More on the queue:", QUEUE_OPTIONS_MORE},
 	{"priority", OPT_PRIORITY, "N", 0, "from -100 to 100; your highest goes first (default: 0)",
 	 0},
-	{"after", OPT_AFTER, "JOBS", 0, "wait until these jobs have succeeded, like 1.17,1.18", 0},
-	/* These abbreviations are older than --after-any. */
-	{"a", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
-	{"af", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
-	{"aft", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
-	{"afte", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"after-any", OPT_AFTER_ANY, "JOBS", 0, "wait until these jobs have ended in any way", 0},
+	{"on-end", OPT_ON_END, "COMMAND", 0, "run this shell command when the job ends or is lost",
+	 0},
 	{0},
 };
 
@@ -222,10 +219,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 			argp_error(state, "--on-end needs a command");
 		return 0;
 	case ARGP_KEY_END:
-		if (!o->queue && (m->has_cpus || m->has_priority || m->n_after))
-			argp_error(state, "--cpus, --priority and --after need --queue");
-		if (!o->queue && (m->gpus || m->nodes))
-			argp_error(state, "--gpus and --nodes need --queue");
+		o->queue |= m->has_cpus || m->has_priority || m->n_after || m->gpus;
 		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;

@@ -11,7 +11,9 @@
 
 #define QUEUE_OPTIONS_AFTER_MAX 1000
 #define QUEUE_OPTIONS_RETRY_MAX 100
-#define QUEUE_OPTIONS_GROUP 1 /* in --help */
+/* Their sections in --help. */
+#define QUEUE_OPTIONS_GROUP 2
+#define QUEUE_OPTIONS_MORE 5
 
 struct queue_options {
 	bool queue; /* the parent parser may set it too, before ARGP_KEY_END */

@@ -92,7 +92,6 @@ assert 0 < said["downtime_usec"] <= said["total_usec"], said'
 	ledger_ends_well 0
 	refused 'need --checkpoint-every' here mosix-run --keep 2 true
 	refused '--keep needs a number' here mosix-run --checkpoint-every 1m --keep 0 true
-	refused '--recover needs --detach' here mosix-run --checkpoint-every 1m --recover true
 	refused '--restore takes no program' here mosix-run --restore saved true
 }
 try "--json describes a checkpoint, and conflicting options are refused" json_and_options

@@ -71,7 +71,6 @@ refusals() {
 	refuses "has 4 GPUs" -q --gpus 4
 	refuses "has 1 GPU of the model a10;" -q --gpus a10:1
 	refuses "has 1 GPU;" -q --on n3 --gpus 1
-	refuses "need --queue" --gpus 1
 	refuses "from 1 to 64" -q --gpus 65
 	refuses exclude -q --gpus 1 --spread
 }

@@ -33,9 +33,9 @@ static void warn_of_value_as_program(const struct run_opts *o)
 	struct err e;
 
 	if (o->cpu_bound && number_parse(word, 0, INT64_MAX) >= 0)
-		advice = "-c means --cpu-bound and takes no number; --queue --cpus N asks for CPUs";
+		advice = "-c means --cpu-bound and takes no number; --cpus N asks for CPUs";
 	else if (o->detach && !strncmp(word, "after", strlen("after")) && strchr(word, ':'))
-		advice = "-d means --detach; --queue --after JOBS waits for other jobs";
+		advice = "-d means --detach; --after JOBS waits for other jobs";
 	else if (strchr(word, '=') && !strchr(word, ' '))
 		advice = "the job inherits your environment, so put NAME=VALUE before mosix-run";
 	else if (o->argc > 1 && !strchr(word, '/') && !strcmp(option, "-q"))

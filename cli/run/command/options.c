@@ -61,36 +61,97 @@ enum {
 
 static struct queue_options queue;
 
+/* The sections of --help. The first three have what most users need. */
+enum {
+	PARALLEL = 1,
+	LONG = QUEUE_OPTIONS_GROUP + 1,
+	PLACE,
+	SAVING = QUEUE_OPTIONS_MORE + 1,
+	SERVERS,
+	RARE
+};
+
 static const struct argp_option options[] = {
+	{NULL, 0, NULL, 0, "Run a parallel command on all nodes:", PARALLEL},
 	{"spread", OPT_SPREAD, NULL, 0, "let the job's processes use all nodes, each on its own",
 	 0},
 	{"wide", OPT_WIDE, NULL, 0,
-	 "like --spread, and programs that size their own pool of processes use all nodes", 0},
-	{"send", OPT_SEND, "PROGRAMS", 0,
-	 "with --spread: these programs are worth another node from their first run, like "
-	 "sim,'fit-*'",
+	 "like --spread, and make pools of processes as large as the cluster", 0},
+
+	{"array", OPT_ARRAY, "INDEXES", 0,
+	 "run a task for each index, like 1-1000, or 1-1000%20 for 20 at once; implies --detach",
+	 QUEUE_OPTIONS_GROUP},
+
+	{NULL, 0, NULL, 0, "Run for days:", LONG},
+	{"detach", 'd', NULL, 0, "print the job's number and do not wait for the job", 0},
+	{"output", 'o', "FILE", 0, "with --detach: write the job's output to FILE", 0},
+	{"checkpoint-every", OPT_EVERY, "TIME", 0, "save the job this often, like 90s, 10m or 2h",
 	 0},
+	{"restore", OPT_RESTORE, "FILE", 0,
+	 "resume from the checkpoint FILE instead of starting a program", 0},
+
+	{NULL, 0, NULL, 0, "Choose where the job runs:", PLACE},
+	{"home", 'h', NULL, 0, "run the job here and keep it here", 0},
 	{"node", 'n', "NODE", 0, "start the job on NODE (number, name or address)", 0},
-	/* This abbreviation is older than --nodes. */
-	{"nod", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"best", 'b', NULL, 0, "start the job on the best node, even if this one is idle", 0},
 	{"on", 'r', "NODES", 0, "run the job on these nodes only, like n1,3-5", 0},
 	{"or-home", 'F', NULL, 0, "with --on: run at home if none of those nodes is available", 0},
-	{"home", 'h', NULL, 0, "run the job here and keep it here", 0},
 	{"lock", 'L', NULL, 0, "keep the job on the node where it starts", 0},
 	{"resident", OPT_RESIDENT, NULL, 0,
 	 "give the job the name, devices and ports of its node, and never move it", 0},
 	{"scratch", OPT_SCRATCH, NULL, 0,
 	 "give the job a TMPDIR on its node's disk; implies --resident", 0},
 	{"cpu-bound", 'c', NULL, 0, "the job mostly computes: ignore where its files are", 0},
-	/* These abbreviations are older than --cpus. */
-	{"cp", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
-	{"cpu", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"io-bound", 'i', NULL, 0, "the job mostly uses files: keep it near them", 0},
 	{"class", 'G', "N", 0, "class of the job, 0 to 7; a node may refuse some classes", 0},
-	{"name", 'J', "NAME", 0, "name of the job, for mosixctl ps", 0},
-	{"detach", 'd', NULL, 0, "print the job's number and do not wait for the job", 0},
-	{"output", 'o', "FILE", 0, "with --detach: write the job's output to FILE", 0},
+	{"send", OPT_SEND, "PROGRAMS", 0,
+	 "these programs are worth another node from their first run, like sim,'fit-*'; implies "
+	 "--spread",
+	 0},
+	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and what it has used",
+	 0},
+
+	{"name", 'J', "NAME", 0, "name of the job, for mosixctl ps", QUEUE_OPTIONS_MORE},
+	{"nodes", OPT_NODES, "N", 0,
+	 "nodes that the job will need, each with its --cpus, --memory and --gpus", 0},
+	{"retry", OPT_RETRY, "N", 0,
+	 "start the job again up to N times if it fails or is lost; implies --detach", 0},
+	{"copy-script", OPT_COPY_SCRIPT, "FILE", OPTION_ARG_OPTIONAL,
+	 "run a copy of the script as it is now", 0},
+
+	{NULL, 0, NULL, 0, "More on checkpoints:", SAVING},
+	{"recover", OPT_RECOVER, NULL, 0,
+	 "resume from the last checkpoint when the job's node dies; implies --detach", 0},
+	{"checkpoint-file", OPT_FILE, "FILE", 0, "save the job to FILE (default: mosix-JOB.ckpt)",
+	 0},
+	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 0},
+	{"keep-files", OPT_KEEP_FILES, "SIZE", 0,
+	 "let a checkpoint hold this much of the job's files (default: 512M)", 0},
+	{"roll-back", OPT_ROLL_BACK, NULL, 0,
+	 "with --restore or --recover: roll back the job's files, and set its new ones aside", 0},
+	{"overwrite", OPT_OVERWRITE, NULL, 0,
+	 "with --restore or --recover: keep no copies of the files that the job may write over", 0},
+	{"new-home", OPT_NEW_HOME, NULL, 0,
+	 "with --restore: the job's home is gone for good; this node replaces it", 0},
+	{"same-output", OPT_SAME_OUTPUT, NULL, 0,
+	 "with --restore: go on in the file that the job had as its standard output", 0},
+
+	{NULL, 0, NULL, 0, "Servers:", SERVERS},
+	{"net", OPT_NET, NULL, 0, "give the job its own network, so that its connections can move",
+	 0},
+	{"no-net", OPT_NO_NET, NULL, 0, "share the node's network, even if --net is the default",
+	 0},
+	{"publish", 'p', "PORTS", 0,
+	 "lead a port of this node to the job, like 8080:80 or 127.0.0.1:53:53/udp; implies --net",
+	 0},
+	{"home-port", OPT_HOME_PORT, "PORTS", 0,
+	 "let the job reach these TCP ports of this node's 127.0.0.1, like 5432,6379; implies "
+	 "--net",
+	 0},
+	{"replicas", OPT_REPLICAS, "N", 0,
+	 "keep N copies running, and spread the connections to their ports over them", 0},
+
+	{NULL, 0, NULL, 0, "Unusual programs:", RARE},
 	{"read-ahead", OPT_READ_AHEAD, NULL, 0,
 	 "take input before the job reads it; for jobs that read one pipe or file at once", 0},
 	{"pipe-output", OPT_PIPE_OUTPUT, NULL, 0,
@@ -100,9 +161,6 @@ static const struct argp_option options[] = {
 	 "do not lead the job to the servers and processes of this node", 0},
 	{"own-ipc", OPT_OWN_IPC, NULL, 0,
 	 "with --home: give the job its own System V IPC, which a checkpoint can hold", 0},
-	/* These abbreviations are older than --own-shm. */
-	{"ow", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
-	{"own", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
 	{"home-shm", OPT_HOME_SHM, NULL, 0,
 	 "give the job this node's /dev/shm; implied if the command, its shell script, the "
 	 "directory or TMPDIR names it",
@@ -112,57 +170,6 @@ static const struct argp_option options[] = {
 	 "move and restore the job even if its open files get other inode numbers", 0},
 	{"wait-all", OPT_WAIT_ALL, NULL, 0,
 	 "wait for the processes that the program leaves running", 0},
-	/* This abbreviation is older than --wide. */
-	{"w", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
-	{"copy-script", OPT_COPY_SCRIPT, "FILE", OPTION_ARG_OPTIONAL,
-	 "run a copy of the script as it is now", QUEUE_OPTIONS_GROUP},
-	{"verbose", 'v', NULL, 0, "say on standard error where the job runs and what it has used",
-	 0},
-	{"retry", OPT_RETRY, "N", 0,
-	 "with --detach: start the job again up to N times if it fails or is lost",
-	 QUEUE_OPTIONS_GROUP},
-	{"nodes", OPT_NODES, "N", 0,
-	 "nodes that the job will need, each with its --cpus, --memory and --gpus",
-	 QUEUE_OPTIONS_GROUP},
-	{"array", OPT_ARRAY, "INDEXES", 0,
-	 "run a task for each index, like 1-1000, or 1-1000%20 for 20 at once; implies --queue and "
-	 "--detach",
-	 QUEUE_OPTIONS_GROUP},
-	{NULL, 0, NULL, 0, "Servers:", 3},
-	{"net", OPT_NET, NULL, 0, "give the job its own network, so that its connections can move",
-	 3},
-	{"no-net", OPT_NO_NET, NULL, 0, "share the node's network, even if --net is the default",
-	 3},
-	{"publish", 'p', "PORTS", 0,
-	 "lead a port of this node to the job, like 8080:80 or 127.0.0.1:53:53/udp; implies --net",
-	 3},
-	{"home-port", OPT_HOME_PORT, "PORTS", 0,
-	 "let the job reach these TCP ports of this node's 127.0.0.1, like 5432,6379; implies "
-	 "--net",
-	 3},
-	{"replicas", OPT_REPLICAS, "N", 0,
-	 "keep N copies running, and spread the connections to their ports over them", 3},
-	{NULL, 0, NULL, 0, "Checkpoints:", 2},
-	{"checkpoint-every", OPT_EVERY, "TIME", 0, "save the job this often, like 90s, 10m or 2h",
-	 2},
-	{"checkpoint-file", OPT_FILE, "FILE", 0, "save it to FILE (default: mosix-JOB.ckpt)", 2},
-	{"keep", OPT_KEEP, "N", 0, "keep the last N checkpoints (default: 2)", 2},
-	{"keep-files", OPT_KEEP_FILES, "SIZE", 0,
-	 "let a checkpoint hold this much of the job's files (default: 512M)", 2},
-	{"roll-back", OPT_ROLL_BACK, NULL, 0,
-	 "with --restore or --recover: roll back the job's files, and set its new ones aside", 2},
-	{"overwrite", OPT_OVERWRITE, NULL, 0,
-	 "with --restore or --recover: keep no copies of the files that the job may write over", 2},
-	{"recover", OPT_RECOVER, NULL, 0,
-	 "with --detach: resume from the last checkpoint when the job's node dies", 2},
-	{"restore", OPT_RESTORE, "FILE", 0,
-	 "resume from the checkpoint FILE instead of starting a program", 2},
-	/* This abbreviation is older than --resident. */
-	{"res", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
-	{"new-home", OPT_NEW_HOME, NULL, 0,
-	 "with --restore: the job's home is gone for good; this node replaces it", 2},
-	{"same-output", OPT_SAME_OUTPUT, NULL, 0,
-	 "with --restore: go on in the file that the job had as its standard output", 2},
 	{0},
 };
 
@@ -226,7 +233,7 @@ static error_t parse_checkpoint_option(int key, const char *arg, struct argp_sta
 	else if (key == OPT_RESTORE)
 		o->restore = arg;
 	else if (key == OPT_RECOVER)
-		o->recover = true;
+		o->recover = o->detach = true;
 	else
 		return ARGP_ERR_UNKNOWN;
 	return 0;
@@ -281,6 +288,7 @@ static void parse_programs(struct argp_state *state, struct run_opts *o, const c
 	if (!copy)
 		argp_failure(state, RUN_EXIT_FAILED, ENOMEM, "--send");
 	o->send = patterns;
+	o->spread = true;
 	for (const char *word; (word = typed_list_next(&rest));) {
 		const size_t len = strlen(word);
 
@@ -306,6 +314,7 @@ static void parse_node_count(struct argp_state *state, const char *text)
 			   NEED_NODES_MAX);
 	queue.message.nodes = (uint32_t)n;
 	queue.message.has_nodes = n > 1;
+	queue.queue = true;
 }
 
 static void parse_array(struct argp_state *state, struct run_opts *o, const char *text)
@@ -328,7 +337,6 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 	} rules[] = {
 		{!o->argc && !o->restore, "no program was given"},
 		{o->wide && o->restore, "--restore takes no --wide: the job keeps its own choice"},
-		{o->send && !o->spread, "--send needs --spread"},
 		{o->spread && (o->node || o->best),
 		 "--spread excludes --node and --best, because the job itself stays here; --on "
 		 "names the nodes for its processes"},
@@ -370,8 +378,6 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		 "--keep, --checkpoint-file and --recover need --checkpoint-every"},
 		{o->checkpoint_file && !*basename(o->checkpoint_file),
 		 "--checkpoint-file needs the name of a file"},
-		{o->recover && !o->detach,
-		 "--recover needs --detach: input from a terminal or pipe cannot be read again"},
 		{o->home && o->node, "--home and --node exclude each other"},
 		{o->home && o->on, "--home and --on exclude each other"},
 		{o->home && o->best, "--home and --best exclude each other"},
@@ -393,9 +399,6 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{o->replicas && (o->restore || o->checkpoint_every),
 		 "--replicas starts copies anew and takes no checkpoint options"},
 		{o->replicas && o->queue, "--replicas and --queue exclude each other"},
-		{queue.message.retries && !o->queue, "--retry needs --queue"},
-		{queue.message.retries && !o->detach,
-		 "--retry needs --detach: input from a terminal or pipe cannot be read again"},
 		{queue.message.retries && (o->recover || o->restore),
 		 "--retry excludes --recover and --restore, because it starts the program anew"},
 	};
@@ -479,6 +482,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		queue.message.has_retries = true;
 		queue.message.retries =
 			parse_count(state, "--retry", arg, 0, QUEUE_OPTIONS_RETRY_MAX);
+		/* Input from a terminal or pipe could not be read again. */
+		if (queue.message.retries)
+			queue.queue = o->detach = true;
 		return 0;
 	case OPT_NODES:
 		parse_node_count(state, arg);

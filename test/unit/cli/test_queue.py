@@ -115,8 +115,8 @@ def row(seq, state="waiting", **more):
 
 
 def options():
-    def spec(*words):
-        c = Command(RUN, "-d", *words, "true")
+    def spec(*words, first="-d"):
+        c = Command(RUN, first, *words, "true")
         start = c.receive("JobStart")
         c.refuse()
         c.ends(125)
@@ -124,6 +124,10 @@ def options():
 
     assert not {"queue", "time_limit", "on_end"} & spec().keys()
     assert spec("-q")["queue"] == {} and spec("--on-end", "mail me")["on_end"] == "mail me"
+    for line in "--cpus 2", "--gpus 1", "--nodes 2", "--priority 0", "--after 1.1", "--after-any 1.1", "--retry 1":
+        assert "queue" in spec(*line.split()), line
+    assert spec(first="--retry=1")["detach"] and spec("--checkpoint-every=9", first="--recover")["detach"]
+    assert spec("--send", "a")["spread"]
     queue = spec(*"--cpus 3 --priority -100 --retry 2 --after 1.1,1.2 -q --after".split(), "1.3\t1.4\r\n")["queue"]
     assert queue == dict(cpus=3, priority=-100, retries=2, after=[HOME + n for n in (1, 2, 3, 4)])
     for text, seconds in {"90": 90, "1.5h": 5400, "30:05": 1805, "1:30:09": 5409, "2-1": 176400, "1-0:30": 88200,
@@ -139,13 +143,11 @@ def wrong_options():
     times = """0 0:00 1: :1 1:1:1:1 1-1:1:1:1 1:1-1 -1 99999-0 1:3m 1h30 30m1h 1h1h 1h-5m 1x5m
         1.5 2.0 1.500h 1e3 0x10""".split()
     sizes = "1G512M 16.000 16.000M 0.5 1,5G 1e3 0x10 inf".split()
-    shared = [("--cpus 2", "need --queue"), ("--priority 0", "need --queue"), ("--after 1.1", "need --queue"),
-              ("-q --cpus 0", "from 1 to"), ("-q --priority -101", "-100 to 100"), ("-q --after=", "like 1.17"),
+    shared = [("-q --cpus 0", "from 1 to"), ("-q --priority -101", "-100 to 100"), ("-q --after=", "like 1.17"),
               ("-q --after 1.1,7", "not '7'"), ("-q --after " + "1.1," * 1001, "1000 jobs"), ("--on-end=", "a command"),
               ("-q --after ,", "like 1.17"), *[("-m " + m, "not a memory size") for m in sizes],
               ("-q --detach --retry 101", "100")] + [("--time-limit " + t, "not a time") for t in times]
-    for program, cases in ((RUN, [("-d --retry 1", "needs --queue"), ("-q --retry 1", "needs --detach"),
-                                  ("-qd --retry 1 --recover --checkpoint-every 9", "--retry excludes"),
+    for program, cases in ((RUN, [("-qd --retry 1 --recover --checkpoint-every 9", "--retry excludes"),
                                   ("-q --replicas 2 -p 8080:80", "and --queue exclude")]),
                            (BATCH, [("--detach " + o, "--detach excludes") for o in ("-j2", "-k", "-f", "-v")])):
         for line, text in shared + cases:
@@ -274,7 +276,7 @@ def warnings_at_submission():
             "sh pbs": "not set $PBS_O_WORKDIR", "-o gone/log true": "gone/log: No such", "-o . true": "Is a directory",
             "-o text/log true": "Not a directory", "-o log.%j true": "replace %j", "-o a_%3a.txt true": "replace %3a",
             "-o ${PBS_JOBID}.out true": "replace ${PBS_JOBID} in", "--time 60 true": "60 means seconds",
-            "-c 2 true": "--cpus N", "--cpu 2 true": "--cpus N", "-d afterok:7 true": "--after JOBS",
+            "-c 2 true": "--cpus N", "-d afterok:7 true": "--after JOBS",
             "-q long ./good": "only one queue", "-v N=1 true": "NAME=VALUE", "-i text true": "--io-bound",
             "--checkpoint-every 1h --checkpoint-file %x true": "replace %x", "--wait true": "mosixctl wait"}.items():
         assert text in submitted("-q -d " + line), line
