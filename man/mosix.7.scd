@@ -60,11 +60,9 @@ Each job runs in its own container.
 - Those files have the device and inode numbers that they have at home, on every node. For that,
   MOSIX maps a little code into each process that runs elsewhere, and changes a few instructions in
   its C library.
-- Other nodes cannot use a FUSE mount that admits only its owner, as *sshfs*(1) and rclone make by
-  default; mount it with *-o allow_root*. Until then that user's jobs stay at home, as *explain* says. A
-  job for which the user names nodes (*-n*, *--on*) still leaves, unless its directory, its output or
-  a word of its command lies in the mount. The same holds for the mounts of desktops and AppImages. A
-  job that is away, or was queued before the mount, gets "Permission denied" there.
+- Other nodes cannot use a FUSE mount that admits only its owner, as *sshfs*(1), rclone and AppImages make.
+  That user's jobs then stay at home, as *mosixctl explain* says, until you mount it with *-o allow_root*.
+  A job that is away nevertheless gets "Permission denied" there.
 - _/proc_ shows only the processes of the job, and a move does not change their IDs. The program and
   its parent have IDs of the home (PROCESSES in *mosix-run*(1)). The IDs of the other processes
   start at a random number, and mean something only to jobs.
@@ -72,13 +70,9 @@ Each job runs in its own container.
   user's other jobs. So a PID file keeps a second job from starting the same server. The call fails
   with EPERM for a process of another user's job, and if a detached job signals a process of the
   home. It does so too if the other job's node is dead, or does not answer for a minute.
-- _/dev/shm_ is that of the home with *--home-shm* or *--spread*, and if the job's command, shell
-  script, directory or *$TMPDIR* names it. Otherwise it is the job's own. When the job ends or is killed, the files, directories and symbolic links
-  in its own go to that of the home, without set-ID bits; hard links become copies, and semaphores
-  are dropped. Directories of the same user are merged, and any other name that is taken becomes
-  _NAME.job-JOB_. Files that the home's _/dev/shm_ cannot take go to _dev-shm.job-JOB_ in the directory
-  where the job was started. The user is told of either. A job that is killed while it is parked
-  loses these files.
+- _/dev/shm_ is the job's own, unless it has *--spread* or *--home-shm*, which *mosix-run*(1) often implies.
+  When the job ends, its files there go to the _/dev/shm_ of the home. You are told if one must get another
+  name or place. A job that is killed while it is parked loses these files.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
 - _/run_ is the job's own, so the job cannot talk to the daemons of the host. _/run/lock_ and
   _/run/user/UID_ are those of the home.
@@ -92,12 +86,11 @@ Each job runs in its own container.
   database or *ssh-agent*. *mosix-run* carries up to 200 such connections, and they move with the job. The
   server sees the process ID of *mosix-run*. As on a network, a write returns before its data arrive.
 - The job comes home instead if it is detached, sends datagrams, passes descriptors as *tmux* does, or
-  talks more than it computes. It also comes home to listen.
-  The call waits meanwhile. *mosixctl explain* says why the job came, and balancing then leaves it
-  there for at least 10 minutes. If the job cannot come, *mosix-run* says so, and the call goes on
-  where the job is. A job that its user has put on a node (*-n*, *-r*, *mosixctl migrate*) can listen
-  there, and prefers that node's servers. Any job comes home when it has waited for a few seconds to
-  open a named pipe, to lock a directory or the pipe of its output, and to map a file that another node writes.
+  talks more than it computes. It also comes home to listen, to wait at a named pipe, to lock a directory, and to
+  map a file that another node writes. *mosixctl explain* says why it came, and balancing then leaves it there
+  for at least 10 minutes.
+- If the job cannot come home, *mosix-run* says so, and the call goes on where the job is. A job that you have
+  put on a node (*-n*, *-r*, *mosixctl migrate*) can listen there, and prefers that node's servers.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.
 - System calls whose state cannot move fail as if the kernel lacked them: io_uring, mq_open, keyctl,
   bpf, userfaultfd, fanotify, perf events, memfd_secret, Landlock, mseal and pkey_alloc. The same
@@ -119,23 +112,11 @@ also to the log.
 
 [[ *If the job*
 :< *Then*
-|  Has threads, and moves to a node of release 0.6.0 or older
-:  There a process above 16 MiB runs before it has all its memory: up to release 0.4.0 unless the
-   move has *--mode stop*, and later only with *late_pages = yes*. It can then read zeros or old
-   contents, without a warning. Upgrade that node.
-|  Reads its CPU times
-:  Linux starts them at zero after a move. MOSIX adds the earlier times for *clock*(3),
-   *clock_gettime*(2), *getrusage*(2) and *times*(2), for which it changes three instructions in the
-   process's glibc and vDSO, and maps a little code. *getrusage*(2) may gain 20 ms in each move, and
-   a child of *vfork*(2) reads its parent's earlier times until it executes a program.
-|  Reads CPU times from _/proc_, or those of another process
-:  They lack the time before the last move, as in *top*(1), psutil and *time*(1). *mosixctl ps*
-   shows the total.
-|  Reads CPU times in a way that MOSIX cannot correct
-:  They lack that time too. That holds with *--no-tether*, for *syscall*(2), and in a program that
-   was executed after the move. It holds for *getrusage*(2) and *times*(2) in Go or without a
-   dynamically linked glibc, and for the clocks of threads without glibc or musl. For 32-bit
-   processes and threads beyond 1800, the move warns of it.
+|  Reads CPU times
+:  *clock*(3), *clock_gettime*(2), *getrusage*(2) and *times*(2) go on after a move. _/proc_ lacks the time
+   before it, and so do *top*(1), psutil and *time*(1); *mosixctl ps* shows the total. That time is also
+   missing with *--no-tether*, in a program that was executed after the move, for *syscall*(2), and for
+   *getrusage*(2) and *times*(2) without a dynamically linked glibc, as in Go.
 |  Has RLIMIT_CPU, or a timer for an absolute CPU time
 :  It expires late. The move warns of the limit.
 |  Uses timers or monotonic clocks
@@ -148,15 +129,11 @@ also to the log.
 |  Reads the boot ID, or the start time of a process
 :  The boot ID is that of its node. After a move or restore, _/proc_ shows that moment as the start.
 |  Holds a deleted file
-:  It moves as a copy, with another inode number and the job's user as owner. If that user cannot
-   create files in its directory, as with a library that an upgrade has replaced, _/proc_ shows the
-   copy below _/dev/shm/.deleted_, and it counts as the job's memory. The same holds if the job
-   comes home with such a file on an automount, or on a mount from after its start. The move warns.
+:  It moves as a copy, with another inode number and the job's user as owner. The move warns if the copy
+   must lie in the job's memory, as with a library that an upgrade has replaced.
 |  Holds an ended TCP connection, or a unix socket whose name was removed
-:  The connection keeps its unread data and outcome, but an uncollected error becomes ECONNRESET or
-   ECONNREFUSED. Without *--net*, it gets loopback addresses, perhaps with another local port. The
-   unix socket no longer reports its name. The move warns of such changes to a unix socket or to a
-   connection in the node's network.
+:  The connection keeps its unread data, but may report another error or address. The unix socket no
+   longer reports its name. The move usually warns.
 |  Writes to a terminal that it has made, before anybody has opened the other end
 :  A move or restore drops that input. *openpty*(3) opens both ends.
 |  Has stopped a terminal that it has made, with Ctrl-S
@@ -165,11 +142,9 @@ also to the log.
 :  After a move or restore, the parent gets SIGCHLD again, and *waitpid*(2) with WUNTRACED reports the
    stop again. So balancing leaves such a job.
 |  Has a child that has just dumped core
-:  The child's status keeps the signal, but loses WCOREDUMP. The move warns.
+:  The child's status loses WCOREDUMP. The move warns.
 |  Watches a regular file with *epoll*(7), which is possible only away
-:  If the watch has EPOLLET and lacks EPOLLONESHOT, as in Go, a move home or parking drops it with a
-   warning. Its one event is lost if the job has not collected it, and a later *epoll_ctl*(2) for
-   that file fails with EPERM. Any other such watch prevents the move.
+:  A move home drops a watch with EPOLLET, as in Go, and warns. Any other such watch prevents that move.
 |  Is a 32-bit program with a POSIX lock on a file that it has mapped
 :  A restore ends the lock, with a warning.
 |  Moves between CPUs of Intel and AMD
@@ -316,23 +291,14 @@ WHAT A JOB SEES lists further calls that fail.
 |  Resizes two adjacent mappings with one *mremap*(2), of which it has made one after a move
 :  The call fails with EFAULT, as in a child of *fork*(2), because Linux does not join them.
 |  Has a signal handler without SA_RESTART
-:  A *kill*(2) for a process outside the job fails with EINTR if a signal arrives in the call's
-   first microseconds. Away, that also holds for *connect*(2), *bind*(2), *listen*(2), *sendto*(2)
-   with an address, *sendmsg*(2), the socket options for credentials,
-   *flock*(2), a shared *mmap*(2) of a file, and *fstatfs*(2) in a job that has
-   moved with *inotify*(7). It holds for *stat*(2) and *getdents*(2) unless a dynamically linked glibc makes
-   the call: mostly only the first time, but each time while another thread runs or polls.
-   If the node allows no real-time threads, that span can last milliseconds,
-   and the node's log warns. Use *--no-tether*.
+:  In rare cases a call that MOSIX examines fails with EINTR, if a signal arrives in its first microseconds.
+   That concerns *kill*(2), and away also calls on sockets, *flock*(2), *mmap*(2) and, in programs such as Go's,
+   *stat*(2). _doc/tether.md_ lists them. Use *--no-tether*.
 |  Sends a datagram to home's unix socket by *sendmsg*(2) without *connect*(2)
 :  Away, the call fails.
 |  Opens _/dev/tty_ under script, tmux or expect
-:  These programs create a terminal and start a session on it. After a move or restore, only the
-   leader of such a session can open _/dev/tty_. The other processes keep the terminals that they
-   have open, but lose job control: Ctrl-C may miss the commands of a shell among them, and in the
-   background they can take input. *mosix-run* warns of that when the job moves or is saved. If such
-   a session has several process groups, the job moves only on request or when it must. The job's
-   own terminal is not affected.
+:  After a move or restore, only the first process on that terminal can open _/dev/tty_. The others lose job
+   control, so Ctrl-C may miss their commands. *mosix-run* warns of that, and balancing avoids it.
 |  Gets a signal by its PID on the node, in the last moments of a move
 :  The signal goes to the old copy, and ends with it. Use *mosixctl kill*, or signal *mosix-run*.
 |  Listens without *--net*, and is moved
@@ -393,101 +359,30 @@ WHAT A JOB SEES lists further calls that fail.
 
 ## The job does not move: What prevents a move
 
-A refused move does not affect the job. *mosixctl explain* names the obstacle, except for those
-marked (!), which only a move finds. Locks (*flock*(2), *fcntl*(2)) that the table does not list move
-with the job, and are never free during the move.
+A refused move does not affect the job, and the refusal names the obstacle. *mosixctl explain* finds most
+obstacles beforehand. Locks usually move with the job, and are never free meanwhile. These are the common obstacles:
 
-[[ *The job holds*
-:< *It cannot move if*
-|  TCP or UDP, without *--net*
-:  A TCP connection leads to others than programs of its home, a socket is bound to an address of the
-   node, or UDP datagrams are unread.
-|  A TCP or unix connection to a program of its home
-:  The job is detached, listens for clients, has *--no-tether* or shares the socket with others, or the
-   destination has release 0.7.0 or older. Such a connection always prevents a checkpoint.
-|  An ended TCP connection, without *--net*
-:  It has urgent data, or such connections have more than 1 MiB unread.
-|  A TCP connection to itself, without *--net*
-:  It is not on loopback, one end has shut it down, or it holds more than its reader's buffer takes.
-   Others move if their ports are free at the destination and at most 1 MiB is unread in all.
-|  TCP, with *--net*
-:  A closed connection to itself still has data to deliver, or a server on its loopback has not yet
-   accepted a connection from a published port.
-|  A unix socket
-:  It is any other one whose other end is outside the job (except for SSSD and winbind, because the C library reconnects),
-   it listens at a removed name, or it has an unaccepted connection or an unreceived descriptor.
-|  An unread message in a unix socket
-:  It has credentials (SO_PASSCRED), is an empty datagram in a socket pair, or comes from a named
-   socket which the job does not hold. A socket that held an empty datagram at a checkpoint or
-   failed move is an obstacle until it is read empty.
-|  Another socket
-:  It is a vsock, SCTP, ping or other unusual socket, or has UDP_CORK.
-|  A database
-:  The job has locked a part of it, and its device or inode number would change
-   (*mosix-consistency*(7)).
-|  An inherited descriptor
-:  It cannot travel (*mosix-run*(1)).
-|  A device
-:  It is none of those in the job's _/dev_, or it is _/dev/fuse_, or the job's own terminal as
-   _/dev/tty_, for which a move waits briefly.
-|  A session leader with a terminal
-:  It has no open descriptor at all.
-|  A terminal that the job has made
-:  It holds more than 2 KiB of unread data; or any, if the job is to be saved or parked. A move
-   waits briefly for their reader.
-|  A directory
-:  It is deleted, or the job is reading it, as *find*(1) does. A move waits up to two seconds for a
-   reader.
-|  A file
-:  It is deleted and takes more than 1 GiB, or it lies below _/proc/PID/task_.
-|  A file whose name now refers to another
-:  That prevents a move in some cases, as after a log rotation. The job keeps its file, and the
-   error names it.
-|  Another user's file
-:  It is deleted and the job cannot read it, it is a named pipe that the user may not both read and
-   write, or it has lost one of several names and the user may not link it under that name again.
-|  A file that a process outside the job also uses
-:  It is a named pipe, or a deleted file that either of them can write. Or the job maps it shared
-   and the other process maps it on the same node, while either has opened it for writing and nobody
-   holds an *fcntl*(2) lock on it.
-|  An *inotify*(7) watch
-:  The job does not read its events. Or the job is at home, and watches a file on an automount or on
-   a mount from after its start.
-|  A regular file in *epoll*(7)
-:  Only a job away from home can watch one. The job can then neither come home nor be parked.
-   Some moves can drop the watch and go ahead (see "What a move changes").
-|  A lease
-:  The job was asked to give it up.
-|  POSIX write locks (F_SETLK, *lockf*(3))
-:  Several of its processes have them on one file, at home.
-|  An exclusive or write lock
-:  The job has the file open twice or locks it in several ways. Or the file is deleted, is not
-   regular, or belongs to the job alone, as in _/dev/shm_.
-|  (!) An exclusive or write lock that would come home, or a POSIX write lock that would leave home
-:  The file is not the user's own, lies neither on a local disk nor on tmpfs, or is open in another
-   program. A program that waits for the lock has it open, and a mapping may count too.
-|  (!) Any POSIX lock
-:  A 32-bit process has it on a file that it has mapped.
-|  A kernel object
-:  It is io_uring, userfaultfd, perf events or a similar descriptor, secret memory, hugetlb pages, a
-   timer that signals an ended thread, a pidfd of a single thread, or a pending SIGTRAP.
-|  A process
-:  It was started by *linux32* or *setarch*, is traced by a debugger, or has its own namespaces. Or
-   it is a child of *vfork*(2) that does not execute a program within a second.
-|  (!) A process
-:  It has AMX or APX registers in use, or syscall user dispatch, as in Wine.
-|  A session or process group
-:  A process's session does not come from its present parent, as in a daemon that a subreaper has
-   adopted, or its process group was left by its leader.
+[[ *The job has*
+:< *Remedy*
+|  A connection to another machine
+:  Start it with *--net*.
+|  A connection to a program at home, and is detached or listens too
+:  Start it with *--home-port*.
+|  A device, or a descriptor that cannot travel (DESCRIPTORS in *mosix-run*(1))
+:  Close it, or give *--close-fds*.
+|  A named pipe, a deleted file or a writable mapping that another program uses too
+:  Wait until that program has closed it.
+|  A write lock on a file that another program has open, or that is not its user's own
+:  Wait until it is unlocked. Such a job can often still move between other nodes.
+|  A deleted directory, a deleted file above 1 GiB, or a file that was rotated
+:  Let it open the file again.
+|  A debugger, its own namespaces, *linux32* or *setarch*
+:  Run it without them.
 
-## The job does not move: Jobs that listen
+A checkpoint or parking has the same obstacles. It is also refused for any connection to a program at home.
 
-[[ *If the job*
-:< *Then*
-|  Listens without *--net*
-:  Balancing leaves the job where it is while it holds a TCP listener, a UDP socket with a port and
-   no peer, or a unix socket that waits at a name; *mosixctl explain* names the socket. *mosixctl
-   migrate*, a drain, an expel or a shortage of memory moves it with a warning.
+Balancing leaves a job that listens without *--net*, so that its clients find it. *mosixctl migrate*, a drain or a
+shortage of memory moves it with a warning.
 
 ## The job does not move: What the destination needs
 
@@ -499,18 +394,12 @@ with the job, and are never free during the move.
    have begun to use them. Flags of the BIOS, kernel or hypervisor do not count, nor does MPX.
    *mosixctl nodes -l* and *check* show which nodes can exchange jobs.
 |  Would move to a CPU with other registers, as from one without AVX-512 to one with it
-:  The destination adapts the job, which stands still while all its code is read. It refuses a
-   32-bit program, code that saves the registers itself (XSAVE, as in Wine), and a signal stack
-   below about 7 KiB. Between Intel and AMD, it may also refuse code that looks into signal
-   frames (.NET, sanitizers). It may refuse a thread in a signal handler, and a program
-   that is just starting or binding a function. The job then runs on, and balancing gives up on such
-   CPUs after three refusals. A job that has run on a node of release 0.7.0 or older moves only
-   between equal registers.
+:  The destination adapts the job, which stands still while all its code is read. It refuses programs that
+   handle registers themselves, such as Wine, .NET or sanitizers, and says why. The job then runs on, and
+   balancing gives up on such CPUs after three refusals.
 |  Could not come home from such a CPU
-:  Balancing does not take it there, and it does not resume there after parking, unless *--on* lists
-   that node or home has *any_cpu* in *mosixd.conf*(5). *mosixctl migrate* takes it there. So do a
-   recovery and, except for a child of *--spread* or *mosix-make*, a drain or the node's owner, if
-   no other node can take the job.
+:  Balancing does not take it there, unless *--on* lists that node or home has *any_cpu* in
+   *mosixd.conf*(5). *mosixctl migrate* does, and a recovery or drain may if no other node can take the job.
 |  Is large, or has high PIDs
 :  The destination needs free memory for the whole job before the move, and a _kernel.pid_max_ above
    the job's PIDs.
@@ -521,9 +410,9 @@ with the job, and are never free during the move.
 :< *Then*
 |  Has a home whose CPU differs from other nodes'
 :  The program may be built for that CPU (*gcc -march=native*), so it starts only on nodes with all
-   of home's instructions. The lines of *mosix-make* and the processes that leave with *--spread*
+   of home's instructions. The processes that leave with *--spread*
    may be compilers that build for their own CPU, so their nodes must have no further instructions
-   either. To lift these rules, name nodes (even as *--on all* or *--nodes all*) or set *any_cpu* in
+   either. To lift these rules, name nodes (even as *--on all*) or set *any_cpu* in
    home's *mosixd.conf*(5).
 |  Fits only on a node with a lesser CPU
 :  It takes that CPU if no other node has its memory or CPUs, or if home is drained and no other
@@ -575,8 +464,7 @@ with the job, and are never free during the move.
 # REQUIREMENTS
 
 MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or 4.2.
-_doc/manual/versions.md_ says which criu each kernel needs, what newer versions add, and what jobs
-lack on nodes with an older MOSIX.
+_doc/manual/versions.md_ says which criu each kernel needs, and what newer versions add.
 
 All nodes that have the cluster key trust each other: root on one node is root on all of them. Each
 user must have the same user ID on every node.
