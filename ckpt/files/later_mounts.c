@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -118,15 +119,27 @@ static const char *path_below(const char *path, const char *tree)
 	return path + (tree[1] || !path[1] ? strlen(tree) : 0);
 }
 
-/* True if @m shows just what @below has at that place, as the read-only /proc/sys of containers. */
-static bool is_bound_on_itself(const struct mountinfo *m, const struct mountinfo *below)
+/* Writes where @path lies in the file system of @m, which holds it. */
+static bool find_place(const struct mountinfo *m, const char *path, char ret[PATH_MAX])
 {
-	return has_same_files(m, below) && path_is_within(m->root, below->root) &&
-	       path_is_within(m->point, below->point) &&
-	       !strcmp(path_below(m->root, below->root), path_below(m->point, below->point));
+	return path_is_within(path, m->point) &&
+	       snprintf(ret, PATH_MAX, "%s%s", path_below(m->root, "/"),
+			path_below(path, m->point)) < PATH_MAX;
 }
 
-/* True if the job has, at the point of its node's mount @m, a file system that @m lies on. */
+/* True if both mounts have the same file at @path. */
+static bool show_same(const struct mountinfo *a, const struct mountinfo *b, const char *path)
+{
+	char in_a[PATH_MAX], in_b[PATH_MAX];
+
+	return has_same_files(a, b) && find_place(a, path, in_a) && find_place(b, path, in_b) &&
+	       !strcmp(in_a, in_b);
+}
+
+/*
+ * True if the job has, at the point of its node's mount @m, what @m covers. A mount that is bound
+ * on itself covers nothing, as the read-only /proc/sys of containers.
+ */
 static bool sees_below(const struct mount_table *node, const struct mount_table *job,
 		       const struct mountinfo *m)
 {
@@ -143,8 +156,8 @@ static bool sees_below(const struct mount_table *node, const struct mount_table 
 		return false;
 	/* The list may have changed while it was read, and so have a cycle. */
 	for (size_t i = 0; i < node->count && (below = mount_table_by_id(node, below->parent)); i++)
-		if (has_same_files(below, of_job))
-			return !is_bound_on_itself(m, below);
+		if (show_same(below, of_job, m->point))
+			return !show_same(m, below, m->point);
 	return false;
 }
 
