@@ -22,7 +22,7 @@
 
 static void on_reload_request(struct mosixd *d, int fd)
 {
-	struct err e = {""};
+	struct err e = {0};
 	bool good = mosixd_reload(d, &e) >= 0;
 
 	/*

@@ -393,7 +393,7 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		err_set(remark, 0, REPLACED "%s", f->path, advice);
 		return give_up(f, remark);
 	}
-	*remark = (struct err){""};
+	*remark = (struct err){0};
 	/* Every JVM changes this file, which holds only counters for its monitoring. */
 	if (strstr(f->path, "/hsperfdata_") && f->uses & KEPT_MAPS &&
 	    (uint64_t)now->st_size == f->size)
@@ -453,7 +453,7 @@ static enum kept_action choose_action(const struct kept_restore *restore, Kept__
 
 static int plan_file(const struct kept_restore *restore, int root, Kept__File *f)
 {
-	struct err remark = {""};
+	struct err remark = {0};
 	struct stat now = {0};
 	const int state = find_state(restore, root, f, &now);
 

@@ -370,7 +370,7 @@ static int for_each(struct put_back *p,
 {
 	for (struct work *w = p->work; w < p->work + p->count; w++) {
 		_cleanup_fd_ int dir = open_parent(p, w->file);
-		struct err why = {""};
+		struct err why = {0};
 		int r = dir < 0 ? dir : step(p, w, dir, &why);
 
 		if (r == 0)

@@ -82,7 +82,7 @@ int main(int argc, char **argv)
 {
 	_cleanup_free_ char *command = NULL;
 	const char *shell = getenv("SHELL");
-	struct err e = {"out of memory"};
+	struct err e = {.text = "out of memory"};
 	int r;
 
 	if (argc > 1 && !strcmp(argv[1], "--help"))

@@ -114,7 +114,7 @@ static int set_cpu(Mosix__NodeInfo *m)
 
 int node_info_set_criu(Mosix__NodeInfo *m, uint32_t version)
 {
-	struct err e = {""};
+	struct err e = {0};
 	const bool usable = criu_usable(m->kernel, version, &e) == 0;
 	const uint32_t number = usable ? TEST_NUMBER("node/criu-version", version) : 0;
 	char *problem;

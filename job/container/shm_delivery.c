@@ -313,7 +313,7 @@ static bool run_child(const struct container *c, const Mosix__JobSpec *spec, con
 {
 	_cleanup_fd_ int top = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	_cleanup_dir_ DIR *shm = NULL;
-	struct err e = {""};
+	struct err e = {0};
 
 	umask(0);
 	if (top < 0 || container_open_shm(c, &shm) < 0 ||

@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char path[] = "/tmp/mosix-fuzz.XXXXXX";
 	_cleanup_fd_ int fd = mkstemp(path);
 	struct record record = {0};
-	struct err e = {""};
+	struct err e = {0};
 	int r;
 
 	fuzz_check(fd >= 0 && fd_write_full(fd, data, size) == 0);

@@ -12,7 +12,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct conf c, before;
-	struct err e = {""};
+	struct err e = {0};
 	char path[64];
 	_cleanup_fd_ int fd = text_file(data, size, path);
 

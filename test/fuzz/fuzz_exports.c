@@ -28,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct map_node node = {.number = 2, .name = "n2"};
 	_cleanup_(exports_done) struct exports all = {0};
-	struct err e = {""};
+	struct err e = {0};
 	char path[64];
 	_cleanup_fd_ int fd = text_file(data, size, path);
 

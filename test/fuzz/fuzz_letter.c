@@ -31,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char *text = strndup((const char *)data, size);
 	struct letter l;
-	struct err e = {""};
+	struct err e = {0};
 
 	fuzz_check(text);
 	if (letter_read(text, &l, &e) < 0) {

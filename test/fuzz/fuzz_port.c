@@ -29,7 +29,7 @@ static void check_pool(const char *text)
 static Mosix__JobNetwork *parse_ports(const char *text)
 {
 	Mosix__JobNetwork *n = msg_unpack(&mosix__job_network__descriptor, NULL, 0);
-	struct err e = {""};
+	struct err e = {0};
 	int r;
 
 	fuzz_check(n);

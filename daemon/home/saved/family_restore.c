@@ -304,7 +304,7 @@ static void begin(struct job *root, Mosix__CheckpointResult *m)
 	struct restore *r = calloc(1, sizeof(*r));
 
 	if (!r) {
-		fail_root(root, (struct err){"out of memory"});
+		fail_root(root, (struct err){.text = "out of memory"});
 		return;
 	}
 	family_restore_forget(root);

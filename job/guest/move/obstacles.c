@@ -231,7 +231,7 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 	int r;
 
 	if (c->spec->resident)
-		return refuse(&(struct err){"It " JOB_IS_RESIDENT "."}, ret);
+		return refuse(&(struct err){.text = "It " JOB_IS_RESIDENT "."}, ret);
 	if (!job.is_frozen && obstacles_has_lost_writes(c, &why))
 		return refuse(&why, ret);
 	if (job.is_frozen && job.keeps_numbers && job_copy_is_saving(c))

@@ -35,7 +35,7 @@ static bool subset(const char *from, const char *to, struct err *e)
 
 static void test_subset(void **state)
 {
-	struct err e = {""};
+	struct err e = {0};
 
 	assert_true(subset("fpu sse", "sse fpu avx", &e));
 	assert_true(subset("", "fpu", &e));

@@ -7,7 +7,7 @@
 
 static void test_usable(void **state)
 {
-	struct err e = {""};
+	struct err e = {0};
 
 	assert_int_equal(criu_usable("6.18.44-fc-v595", 40201, &e), 0);
 	assert_int_equal(criu_usable("6.12.0", 40101, &e), 0);
@@ -81,7 +81,7 @@ static pid_t inner(void *arg, pid_t pid)
 
 static void test_numbers(void **state)
 {
-	struct err e = {"Task 4711 (pid=4711) of 47110, 14711, 123456789012345 and 3."};
+	struct err e = {.text = "Task 4711 (pid=4711) of 47110, 14711, 123456789012345 and 3."};
 
 	criu_log_translate_pids(&e, inner, NULL);
 	assert_string_equal(e.text,

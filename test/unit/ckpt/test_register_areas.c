@@ -163,7 +163,7 @@ static void end(pid_t pid)
 /* @reason is NULL if the process must pass. */
 static void assert_verdict(pid_t pid, const char *reason)
 {
-	struct err e = {""};
+	struct err e = {0};
 	const int r = adapt(pid, false, &e);
 
 	end(pid);

@@ -169,7 +169,7 @@ static void test_grows_while_sent(void **state)
 
 static void test_refusal(void **state)
 {
-	struct err why = {"no room here"}, e;
+	struct err why = {.text = "no room here"}, e;
 	struct pair p = make_pair(1u << 30);
 	int sent;
 
@@ -182,7 +182,7 @@ static void test_refusal(void **state)
 
 static void test_source_gives_up(void **state)
 {
-	struct err why = {"the job is in the way"}, e;
+	struct err why = {.text = "the job is in the way"}, e;
 	struct pair p = make_pair(1u << 30);
 
 	make_file(p.from, "pages-1.img", 1000, 0);

@@ -44,7 +44,7 @@ static void test_notation(void **state)
 static void expect_refusal(const char *text, const char *message)
 {
 	EMPTY_NETWORK(n);
-	struct err e = {""};
+	struct err e = {0};
 
 	if (published_port_parse(n, text, &e) != -EINVAL || !strstr(e.text, message))
 		fail_msg("'%s' gave '%s'", text, e.text);

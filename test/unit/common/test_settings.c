@@ -86,7 +86,7 @@ static void test_conf_tree_lists(void **state)
 static void test_conf_units_and_words(void **state)
 {
 	struct conf c;
-	struct err e = {""};
+	struct err e = {0};
 
 	if (load_conf("[cluster]\ngrace = 2m\n[users]\nmemory = 16G\ncpus = 250%\n"
 		      "[balance]\nresidency = 0.1 h\nmemory_reserve = 1.5 GiB\n"
@@ -284,7 +284,7 @@ static void test_conf_bad(void **state)
 	long_line[sizeof(long_line) - 1] = '\0';
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		struct conf c, before;
-		struct err e = {""};
+		struct err e = {0};
 
 		memset(&c, 0x55, sizeof(c));
 		before = c;
@@ -315,7 +315,7 @@ static void test_conf_as_typed(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(same); i++) {
 		struct conf c;
-		struct err e = {""};
+		struct err e = {0};
 
 		if (load_conf(same[i], &c, &e) < 0)
 			fail_msg("%zu: %s", i, e.text);
@@ -474,7 +474,7 @@ static void test_map_as_typed(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(same); i++) {
 		struct map m;
-		struct err e = {""};
+		struct err e = {0};
 
 		if (load_map(same[i], &m, &e) < 0)
 			fail_msg("%zu: %s", i, e.text);
@@ -567,7 +567,7 @@ static void test_map_bad(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
 		struct map m = {.count = 77};
-		struct err e = {""};
+		struct err e = {0};
 
 		assert_int_equal(load_map(bad[i].text, &m, &e), -EINVAL);
 		check_message(&e, "m", bad[i].line, bad[i].what);
@@ -575,7 +575,7 @@ static void test_map_bad(void **state)
 	}
 	for (size_t i = 0; i < ARRAY_SIZE(twice); i++) {
 		struct map m = {.count = 77};
-		struct err e = {""};
+		struct err e = {0};
 
 		assert_int_equal(load_map(twice[i][0], &m, &e), -EINVAL);
 		assert_non_null(strstr(e.text, twice[i][1]));

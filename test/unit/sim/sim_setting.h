@@ -8,7 +8,7 @@
 
 static inline void set(struct sim_conf *c, const char *name, const char *value)
 {
-	struct err e = {""};
+	struct err e = {0};
 
 	for (unsigned int i = 0; i < conf_key_count; i++)
 		if (!strcmp(conf_keys[i].name, name)) {

@@ -207,7 +207,7 @@ static void test_trace_files(void **state)
 	int fd = mkstemp(path);
 	struct sim_conf c;
 	struct trace a, b;
-	struct err e = {""};
+	struct err e = {0};
 
 	assert_true(fd >= 0);
 	close(fd);
@@ -249,7 +249,7 @@ static void test_bad_traces(void **state)
 		char path[] = "/tmp/mosix-sim-trace.XXXXXX";
 		int fd = mkstemp(path);
 		struct trace t;
-		struct err e = {""};
+		struct err e = {0};
 
 		assert_true(fd >= 0);
 		assert_int_equal(write(fd, bad[i], strlen(bad[i])), (ssize_t)strlen(bad[i]));

@@ -12,7 +12,7 @@
 static struct sim_conf scenario(const char *name, const char *hours, uint64_t seed)
 {
 	struct sim_conf c;
-	struct err e = {""};
+	struct err e = {0};
 
 	sim_conf_init(&c);
 	if (sim_conf_scenario(&c, name, &e) < 0)
