@@ -94,8 +94,7 @@ int engine_copy(struct engine *en, const struct engine_dump *d, bool memory)
 	if (d->mount_count > ENGINE_MOUNTS_MAX)
 		return -E2BIG;
 	dump_to_message(d, &m, mounts, list);
-	m.has_copy = m.has_bandwidth = m.has_downtime = m.has_stream_version = true;
-	m.stream_version = d->stream_version;
+	m.has_copy = m.has_bandwidth = m.has_downtime = true;
 	m.has_may_stash = m.may_stash = d->may_stash;
 	m.copy = memory;
 	m.has_urgent = m.urgent = d->urgent;
@@ -170,7 +169,6 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.stat_view = &view;
 	m.has_lacks_updated_files = m.lacks_updated_files = d->lacks_updated_files;
 	m.has_lacks_locks = m.lacks_locks = d->lacks_locks;
-	m.has_warns_of_numbers = m.warns_of_numbers = d->warns_of_numbers;
 	m.has_carried = d->carried_count > 0;
 	m.carried = as_binary_data(d->carried, d->carried_count * sizeof(*d->carried));
 	m.has_state = true;

@@ -67,7 +67,7 @@ static int explain_refusal(const char *name, pid_t inner, const char *verb, int 
 	else if (r == -EEXIST)
 		why = "the descriptor is set up to send signals (F_SETOWN, F_SETSIG)";
 	else if (r == -EPIPE || r == -ECONNRESET || r == -ECONNREFUSED)
-		why = "mosix-mfsd has ended, or runs an older version";
+		why = "mosix-mfsd has ended";
 	err_set(e, r,
 		"it holds a file locked for writing, %.200s, in process %d, and the lock cannot %s "
 		"home: %s",

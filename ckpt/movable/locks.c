@@ -70,9 +70,9 @@ static const char *find_flaw(struct look *l, struct holding *h,
 		return "with several kinds of lock";
 	if (is_open_twice(l->snapshot, h, &st))
 		return "which it has open twice";
-	if (!l->job->takes_locks || (locks->remote ? !remote_locks_can_offer(h->pid, h->number)
-						   : stat(MFS_LOCKS_SOCK, &(struct stat){0}) < 0))
-		return "and the destination or the file's node runs an older version";
+	if (locks->remote ? !remote_locks_can_offer(h->pid, h->number)
+			  : stat(MFS_LOCKS_SOCK, &(struct stat){0}) < 0)
+		return "whose file server does not answer";
 	return NULL;
 }
 

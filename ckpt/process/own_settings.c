@@ -63,7 +63,7 @@ const char *own_setting_name(const struct own_setting *s)
 	return s->kind < ARRAY_SIZE(kinds) ? kinds[s->kind].name : "a setting of a newer MOSIX";
 }
 
-bool own_setting_is_ignored_trap(const struct own_setting *s)
+static bool is_ignored_trap(const struct own_setting *s)
 {
 	return s->kind < ARRAY_SIZE(kinds) && !kinds[s->kind].set;
 }
@@ -208,7 +208,7 @@ int own_setting_restore(const struct own_setting *s, pid_t pid, pid_t tid)
 
 	if (r < 0)
 		return r;
-	if (own_setting_is_ignored_trap(s))
+	if (is_ignored_trap(s))
 		in.site.ignores_trap = true;
 	else
 		r = (int)(k->subject < 0 ? call_prctl(&in, k->set, s->value, 0)
@@ -247,7 +247,7 @@ int own_settings_put_back(struct own_settings *s, const char *cgroup, int freeze
 	int r = 0;
 
 	for (size_t i = 0; i < s->count; i++)
-		if (own_setting_is_ignored_trap(&s->list[i]))
+		if (is_ignored_trap(&s->list[i]))
 			s->list[kept++] = s->list[i];
 	s->count = kept;
 	if (kept)

@@ -41,7 +41,6 @@ int own_settings_find(struct own_settings *s, const char *cgroup, pid_t init, in
 int own_settings_put_back(struct own_settings *s, const char *cgroup, int freeze_ms);
 /* Returns the name under which users know the setting. */
 const char *own_setting_name(const struct own_setting *s);
-bool own_setting_is_ignored_trap(const struct own_setting *s);
 
 /* These two need a thread that the caller has stopped. They return 0 or a negative errno. */
 int own_setting_restore(const struct own_setting *s, pid_t pid, pid_t tid);

@@ -119,7 +119,7 @@ static int take_contents(struct own_terminals *t, struct holding *master, bool s
 	return r;
 }
 
-int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_carry, struct err *e)
+int own_terminals_take(struct own_terminals *t, const char *cgroup, struct err *e)
 {
 	_cleanup_snapshot_ struct snapshot *job = snapshot_take(cgroup);
 	_cleanup_(held_ends_done) struct held_ends held = {0};
@@ -137,7 +137,7 @@ int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_car
 		r = ARRAY_APPEND(t->list, t->room, t->count, end);
 		if (r == 0 && is_master(h))
 			r = take_contents(t, h, holds_other_end(job, &held, h),
-					  may_carry ? TERMINAL_CARRIED_MAX : 0);
+					  TERMINAL_CARRIED_MAX);
 	}
 	if (r == 0)
 		r = held.error ? held.error : snapshot_error(job);

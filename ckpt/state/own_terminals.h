@@ -22,7 +22,7 @@ struct own_terminals {
 		dev_t device;
 		const Worker__Terminal *contents; /* of a master, or NULL */
 		int master; /* our copy if there are contents, because its holder may die */
-	} *list;
+	} * list;
 	size_t count, room;
 	Worker__Terminal **contents;
 	size_t n_contents;
@@ -45,10 +45,10 @@ enum terminal_load own_terminal_load(struct snapshot *job, struct held_ends *hel
 				     struct holding *h);
 
 /*
- * Moves the contents of the frozen job's terminals into the empty @t. Without @may_carry, it
- * refuses unread data. Returns 0 or a negative errno; even then the caller must put them back.
+ * Moves the contents of the frozen job's terminals into the empty @t. Returns 0 or a negative
+ * errno; even then the caller must put them back.
  */
-int own_terminals_take(struct own_terminals *t, const char *cgroup, bool may_carry, struct err *e);
+int own_terminals_take(struct own_terminals *t, const char *cgroup, struct err *e);
 /*
  * Undoes our and criu's changes before the thaw, and empties @t. Returns false if a terminal may
  * have lost data or changed their order.

@@ -15,37 +15,22 @@
  *	DONE   body = u64 number of files, u64 bytes of all DATA
  *	OK     from the receiver: everything has arrived intact
  *	FAIL   from either end, as its last frame: body = an error message
+ *	MAPPED to mosix-store: body = kept.List; before DONE, without an answer
  *
- * Version 2 adds:
+ * That is the *plain stream*, which mosix-store gets, because it compares and compresses the pages
+ * itself. A move also uses these frames:
  *
  *	NEED   body = u64 bytes of memory to reserve; once, first. The receiver answers OK or FAIL
+ *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers OK
  *	REPEAT body = as PAGES, but for each page the u64 address of an equal page of that process
  *	PACKED body = frames PAGES, REPEAT and MAP, compressed; id = enum codec
- *
- * Version 3 adds:
- *
- *	MAPPED body = worker.MappedFiles; once, after NEED. The receiver fetches them and answers
- *OK. To mosix-store, in any version: body = kept.List; before DONE, without an answer
- *
- * In version 4, EXTRA may offer write locks (ckpt/locks/lock_handover.h).
- *
- * Version 5 adds stashes, which hold the pages that processes share since a
- * fork. In PAGES and REPEAT, XFER_STASH(k) takes the place of the process and the zero. A MAP of
- * XFER_STASH(k) | process lists the addresses at which that process has the pages of that stash.
- *
- * It also adds:
- *
  *	SHARED body = ckpt/memory/shared_file.h: the file of shared memory in slot @id from now on.
  *	       Its pages and its map have the process SHARED_OWNER + @id, and offsets as addresses
- *
- * Version 7 has no new frames; its receiver restores Extra.amx_holders.
- * Version 8 has none either; its node shows home's file numbers, and restores Extra.terminals.
- * Nor has version 9; its guest knows carried descriptors.
- * Nor has version 10 (ENGINE_STREAM_VERSION); its receiver restores Extra.own_settings.
- *
- * Version 6 adds:
- *
  *	SYNC   the receiver answers OK, having stored all earlier pages; only before STATE
+ *
+ * In both streams, *stashes* hold the pages that processes share since a fork. In PAGES and REPEAT,
+ * XFER_STASH(k) takes the place of the process and the zero. A MAP of XFER_STASH(k) | process lists
+ * the addresses at which that process has the pages of that stash.
  *
  * Page images are sent while criu writes them, all other images when it has finished. Both ends are
  * non-blocking: call their pump function when the stream is readable or writable.

@@ -50,7 +50,7 @@ static double link_speed(const struct source *s)
 	const double limit = s->cmd->bandwidth * 1e6 / 8;
 	double speed;
 
-	if (!s->can_pack)
+	if (s->is_plain)
 		return HUGE_VAL;
 	speed = source_link_speed(s);
 	return s->cmd->bandwidth && !s->copier->last_round && limit < speed ? limit : speed;
@@ -87,7 +87,7 @@ int copy_page(struct source *s, uint64_t owner, struct page_sums *sums, uint64_t
 	struct copier *c = s->copier;
 	uint64_t original;
 
-	if (s->can_pack && page_sums_find_equal(sums, address, &original))
+	if (!s->is_plain && page_sums_find_equal(sums, address, &original))
 		page_batch_add_repeat(c->batch, owner, address, original);
 	else
 		page_batch_add_page(c->batch, owner, address, page);

@@ -33,7 +33,7 @@
 #define ROUNDS_MAX 20
 #define NEWCOMERS_MAX 2 /* new processes that get an extra round; a build keeps starting more */
 #define NOTICEABLE_USEC 500000 /* a downtime that exceeds its budget by this much is announced */
-#define DOWNTIME_MS 30         /* default if an older mosixd sends none */
+#define DOWNTIME_MS 30         /* for a checkpoint, which sets none */
 #define SYNC_BYTES (16u << 20) /* a smaller round is not worth a round trip */
 #define HUGE_BYTES ((uint64_t)TEST_NUMBER("ckpt/huge-kib", 256 << 10) << 10)
 
@@ -513,7 +513,7 @@ int source_copy(struct source *s)
 	c->may_stash = s->cmd->may_stash && !getenv(GRAFT_ENV);
 	if (s->cmd->parks)
 		return skip_rounds(s);
-	if (!s->cmd->checkpoint && s->cmd->stream_version >= 5 && shared_copy_new(&c->files) < 0)
+	if (!s->is_plain && shared_copy_new(&c->files) < 0)
 		return err_sys(&s->err, -ENOMEM, "Cannot copy the job's memory");
 	r = prepare_tracking(s);
 	if (r < 0)
@@ -523,8 +523,7 @@ int source_copy(struct source *s)
 
 		c->sending_usec = 0;
 		r = copy_round(s, unwatched);
-		if (r == 0 && !s->cmd->checkpoint && s->cmd->stream_version >= 6 &&
-		    c->bytes_sent - sent >= SYNC_BYTES)
+		if (r == 0 && !s->is_plain && c->bytes_sent - sent >= SYNC_BYTES)
 			r = await_destination(s);
 		if (r < 0)
 			return r;

@@ -45,7 +45,7 @@ struct copier {
 	struct shared_areas shared;              /* found in this round */
 	dev_t shm_dev;                           /* device of the job's /dev/shm; 0 if unknown */
 	struct page_sums *stashes[XFER_STASHES]; /* NULL until needed */
-	bool may_stash;                          /* the receiver knows stashes */
+	bool may_stash;                          /* see struct engine_dump */
 	bool uses_stashes;                       /* and a large process shares pages */
 	struct shared_copy *files; /* NULL if all shared memory travels with its carriers */
 	struct shared_watch *watch;

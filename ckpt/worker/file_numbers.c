@@ -108,15 +108,11 @@ static int note_file(void *source, const struct numbered_file *file)
 static int note_all(struct source *s)
 {
 	const Worker__Dump *c = s->cmd;
-	const Worker__FileNumbers *n = s->numbers;
 	const unsigned int kinds = (c->lacks_locks ? 0 : NUMBERED_LOCKED) |
 				   (c->lacks_updated_files ? 0 : NUMBERED_UPDATED);
 	_cleanup_snapshot_ struct snapshot *job = kinds ? snapshot_take(c->cgroup) : NULL;
-	const int r = kinds ? numbered_files_each(job, kinds, note_file, s) : 0;
 
-	if (r < 0 || !c->warns_of_numbers || n->n_locked + n->n_updated == 0)
-		return r;
-	return warn(s->w, n->n_locked ? n->locked[0]->name : n->updated[0]->name);
+	return kinds ? numbered_files_each(job, kinds, note_file, s) : 0;
 }
 
 int source_note_numbers(struct source *s)

@@ -56,14 +56,9 @@ static int request_dump(struct source *s)
 	int r = 0;
 
 	worker_criu_opts(&opts, s->images_fd, s->cmd->own_network);
-	/* Not always: criu would then refuse a restore without it, as older nodes ask for. */
+	/* Not always: criu would then refuse a restore without it. */
 	opts.has_tcp_close = opts.tcp_close =
 		s->has_sockets && !s->cmd->own_network && inner_connections_exist(s->cmd->cgroup);
-	if (opts.tcp_close && !s->cmd->checkpoint && !s->takes_inner_connections)
-		return err_set(
-			&s->err, -ENOTSUP,
-			"The job has TCP connections to itself, which the destination cannot "
-			"restore: upgrade MOSIX there.");
 	opts.has_pid = true;
 	opts.pid = s->cmd->init;
 	opts.freeze_cgroup = s->cmd->cgroup;
@@ -581,12 +576,11 @@ static int run_copy(struct source *s)
 		return err_sys(&s->err, r, "The guest sent an invalid copy command");
 	r = s->cmd->checkpoint ? source_connect_store(s) : source_connect(s);
 	s->precopies = s->cmd->copy;
-	s->can_pack = s->cmd->stream_version >= 2;
-	s->takes_inner_connections = s->cmd->stream_version >= 4;
-	if (r == 0 && s->can_pack)
+	s->is_plain = s->cmd->checkpoint;
+	if (r == 0 && !s->is_plain)
 		r = source_reserve(s);
 	worker_hurry(s->cmd->urgent);
-	if (r == 0 && s->cmd->stream_version >= 3 && !s->cmd->urgent)
+	if (r == 0 && !s->is_plain && !s->cmd->urgent)
 		r = source_announce_programs(s);
 	if (r == 0 && s->precopies)
 		r = source_copy(s);

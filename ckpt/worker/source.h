@@ -44,9 +44,8 @@ struct source {
 	pid_t tar_pid;          /* packs /dev/shm */
 	struct stream *net;
 	struct copier *copier;
-	bool precopies;               /* if false, all memory travels in criu's images */
-	bool can_pack;                /* the destination knows version 2 of the stream */
-	bool takes_inner_connections; /* the destination can restore them */
+	bool precopies; /* if false, all memory travels in criu's images */
+	bool is_plain;  /* sends the plain stream (ckpt/transfer/transfer.h) */
 	struct xfer_sender *sender;
 	enum phase phase;
 	uint64_t reported_bytes; /* bytes in the last progress event */

@@ -49,8 +49,6 @@ struct move {
 	/* arbiter */
 	struct job *job; /* NULL if the machine only replies */
 	struct requester who;
-	bool takes_pages;        /* from the destination's MovePrepareResult */
-	uint32_t stream_version; /* likewise */
 	uint8_t token[PREAMBLE_TOKEN];
 	uint8_t key[KEY_SIZE];
 	char harm[ERR_MAX];                             /* warnings for mosix-run */

@@ -97,8 +97,6 @@ int moves_on_prepare_result(struct mosixd *d, uint32_t from, Mosix__MovePrepareR
 	if (!mv)
 		return 0;
 	if (from == mv->machine.destination) {
-		mv->takes_pages = m->takes_pages;
-		mv->stream_version = m->stream_version;
 		memcpy(mv->token, m->token.data, sizeof(mv->token));
 		memcpy(mv->key, m->key.data, sizeof(mv->key));
 		steps_add(&mv->steps.home, "the other node is ready");

@@ -132,20 +132,6 @@ trap_with_32_bits() {
 try "a job still ignores SIGTRAP after moves, a failed move, a checkpoint and a restore" trap_with_threads
 ! campaign || try "so does a 32-bit program" trap_with_32_bits
 
-trap_on_older_node() {
-	needs_fail_points
-	job_dir trap
-	job_start trap -n n1 -- "env --ignore-signal=TRAP sh -c 'echo all; exec sleep 1000'"
-	wait_for 20 shown trap
-	test_number destination/stream-version 9 n2
-	job_move trap n2
-	lab sh n2 rm /run/mosix-fail/destination.stream-version
-	wait_for 10 lab sh n1 grep -q 'stops ignoring SIGTRAP' "$job_base/work/trap/err"
-	lab sh n1 mosixctl kill "$(job_id trap)"
-	wait_for 10 job_ended trap
-}
-try "such a job still moves to an older node, with a warning" trap_on_older_node
-
 signalled_during_dump() { # CALL SIGNAL...: starts a job that waits in CALL, ignores HUP and catches USR1
 	needs_fail_points
 	job_dir quiet
@@ -217,9 +203,6 @@ restrictions() {
 	lab sh -u "$job_user" n1 gcc -o work/strict/job work/strict/job.c
 	job_start strict -n n1 -- ./job
 	wait_for 20 shown strict
-	test_number destination/stream-version 9 n2
-	assert_match "$(fails lab sh n1 mosixctl migrate "$(job_id strict)" n2 2>&1)" 'would lose PR_SET_MDWE; upgrade'
-	lab sh n2 rm /run/mosix-fail/destination.stream-version
 	job_move strict n2
 	lab sh -u "$job_user" n1 mosixctl checkpoint "$(job_id strict)" work/strict/saved
 	job_move strict n1
@@ -227,7 +210,7 @@ restrictions() {
 	job_wait strict 20
 	lab sh -u "$job_user" n1 sh -c 'cd work/strict; mosix-run --restore saved'
 }
-try "a job's own restrictions hold after moves and a restore, and keep it from an older node" restrictions
+try "a job's own restrictions hold after moves and a restore" restrictions
 
 stays_restricted() {
 	job_dir family

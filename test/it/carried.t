@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the descriptors that a deputy holds for its job (doc/carried.md). sockets.t compares what programs see of sockets.
 # everyday: a worker leaves beside inherited files and comes home to use one; sockets survive crashes; other users; a checkpoint
-# campaign: each kind of use; further calls that the deputy makes; a cut link; a dead node; older nodes; many sockets
+# campaign: each kind of use; further calls that the deputy makes; a cut link; a dead node; many sockets
 # time limit: 600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -683,20 +683,3 @@ many() {
 	SH
 }
 try "a worker with too many sockets takes them all home" many
-
-older_node() {
-	on_exit 'lab sh n3 sh -c "rm -rf /run/mosix-fail; systemctl restart mosixd"'
-	test_number node/carries 0 n3
-	test_number destination/stream-version 8 n3
-	lab sh n3 systemctl restart mosixd
-	wait_for 30 lab sh n1 mosix-run -n n3 true
-	assert_match "$(script <<-'SH'
-		socat -d -d UNIX-LISTEN:socket,fork 'SYSTEM:touch ready; await go; echo answer' 2>log & until grep -qs listening log; do sleep 0.02; done
-		mosix-run -n n2 socat -u UNIX-CONNECT:socket - & await ready
-		mosixctl migrate $! n3 || :; : >go; wait $!
-		mosix-run -n n3 sh -c 'socat -u UNIX-CONNECT:socket -; where'
-		mosix-run --spread --on n3 --send far bash -c 'far where; exec 5>log; far where; :'
-	SH
-	)" 'needs a newer MOSIX.*answer.answer.home.away.home$'
-}
-try "an older node gets no carried descriptor, and its jobs come home to connect" older_node

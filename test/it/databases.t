@@ -149,15 +149,6 @@ in_own_memory() {
 }
 try "a database in the job's own /dev/shm keeps the job where it is" in_own_memory
 
-to_older_node() {
-	trap no_fail_points EXIT
-	start '-n n1' "$connect; $create" "$finish"
-	test_number destination/stream-version 7 n2
-	refused "$reason" mosixctl migrate "$job" n2
-	ends_with 1 7
-}
-try "no database goes to a node of an older release" to_older_node
-
 stays() { # FROM TO
 	start "--no-tether -n $1" "$connect; $create" "$finish" 'print("end")'
 	explains "cannot move now.*$reason"

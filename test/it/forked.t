@@ -134,15 +134,6 @@ criu_saves_more() { # TEST-NUMBER MIB-REGEX
 	assert_match "$moved" " $2(\.[0-9])? MiB"
 }
 
-older_node() {
-	start older "32 0"
-	test_number destination/stream-version 4 n2
-	lab sh n1 mosixctl migrate "$(job_id older)" n2 | grep -E ' 3[0-9][0-9](\.[0-9])? MiB'
-	lab sh n2 rm /run/mosix-fail/destination.stream-version
-	job_move older n1
-	ends
-}
-
 restart_n3() {
 	lab sh n3 systemctl restart mosixd
 	wait_for 20 lab sh n1 mosix-run -n n3 true
@@ -188,7 +179,6 @@ if campaign; then
 	try "criu saves them for a process with too many mappings" criu_saves_more mappings '3[0-9][0-9]'
 	try "a child starts or ends between the rounds" forks_meanwhile copied
 	try "the tree of processes is readable with 1,030 threads" many_threads
-	try "an older node gets them through criu" older_node
-	try "so does a checkpoint, while the cluster has such a node" older_cluster
+	try "a checkpoint gets them through criu while the cluster has an older node" older_cluster
 	try "100 moves while the memory changes" storm 5 20
 fi

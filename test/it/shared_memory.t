@@ -1,7 +1,7 @@
 #!/bin/bash
 # Moves payload/shared_memory.py, which changes each kind of shared memory while a fail point holds the move.
 # everyday: shared memory arrives in the files that the job maps, with all late changes
-# campaign: older nodes, and failures at the destination
+# campaign: failures at the destination
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 4
@@ -134,18 +134,6 @@ slow_destination() {
 }
 try "the job runs until the destination has stored a large round" slow_destination
 
-older_destination() {
-	start older write check check
-	test_number destination/stream-version 4 n2
-	move_until before-freeze n1 n2
-	step n1
-	assert_eq "$(allocator)" "" "process that allocates shared memory"
-	move_on before-freeze n1
-	step n2
-	job_move "$name" n1
-	ends_well n1
-}
-
 allocator_dies() {
 	start dies grow check
 	move_until before-freeze n1 n2
@@ -209,7 +197,6 @@ if campaign; then
 	try "no process runs while another has the userfaultfd for shared memory" holds_whole_job
 	try "a fork that waits for the worker goes on when the worker is killed" watcher_dies_in_fork
 	try "the job can fork after the worker that watched its memory is killed" watcher_dies
-	try "an older destination gets the pages with a process" older_destination
 	try "the job stays whole if its cgroup cannot pay for a page" allocator_dies
 	try "the job stays whole if the destination's worker is killed" worker_dies
 fi

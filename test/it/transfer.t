@@ -35,9 +35,6 @@ carries() {
 	assert_between "$mib" "$2" "$3" "MiB that the link carried"
 }
 try "pages of zeros travel once" carries zeros 0 16
-test_number destination/stream-version 1 n1
-try "a destination of an older version gets every page" carries zeros 64 96
-lab sh n1 rm -r /run/mosix-fail
 lab net n1 rate 200mbit
 try "a slow link carries compressed memory" carries text 0 32
 

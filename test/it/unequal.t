@@ -159,11 +159,7 @@ while True: print(); time.sleep(0.05)'"
 	job_goes_on amx
 	test_number ckpt/amx-registers 40 n2
 	refused 'does not permit the job to use AMX' lab sh n1 mosixctl migrate "$(job_id amx)" n2
-	test_number destination/stream-version 6 n2
-	for _ in {1..10}; do # source and destination both report the failure, in either order
-		refused 'would lose its permission to use AMX' lab sh n1 mosixctl migrate "$(job_id amx)" n2
-	done
-	each_node_up rm -f /run/mosix-fail/{ckpt.amx-registers,destination.stream-version}
+	each_node_up rm -f /run/mosix-fail/ckpt.amx-registers
 	job_goes_on amx
 	lab sh n1 mosixctl kill "$(job_id amx)"
 	wait_for 10 job_ended amx

@@ -52,12 +52,6 @@ aborted() { # NODE POINT ACTION [NODE-OF-THE-FAULT]
 	wait_for 20 has_no_copy "$1"
 	nobody_got_in
 }
-older_destination() {
-	needs_fail_points
-	test_number destination/stream-version 3 "$1"
-	refused "$1" 'locked for writing, .*older version'
-	lab sh "$1" rm -r /run/mosix-fail
-}
 restart() { # NODE PROGRAM
 	local old
 	old=$(lab sh "$1" pgrep -xo "$2")
@@ -105,7 +99,6 @@ try "so does closing the files after another move" closes n2
 job=roams kinds='flock ofd posix'
 try_or_end "a job away from home holds a POSIX lock too" begin n2
 try "it keeps them when the destination's worker is killed" aborted n3 ckpt.restored kill
-try "it does not move to an older node" older_destination n3
 try "it takes them to the rival's node while the source's mosix-mfs is killed" client_killed n2 n3
 try "it does not move home while rivals have the files open, and the refusal says so" \
 	refused n1 "locked for writing, $job_base/work/roams/flock, in process [0-9]+, .*also open elsewhere"
@@ -197,7 +190,6 @@ try "it keeps it when the source's worker is killed" holds_on n1 aborted n2 ckpt
 try "it takes it away and back, and newcomers wait until the server has it" \
 	returns_from_n2 paused n1 mfs.holder-ended newcomer_waits
 if campaign; then
-	try "it does not take it to an older node" holds_on n1 older_destination n2
 	for point in n1:ckpt.pre-dump n1:ckpt.frozen-again n2:ckpt.restored n2:destination.restored \
 		n1:daemon.source.dumped n1:daemon.move.ready; do
 		try "it stays with its lock after a kill at $point" holds_on n1 killed_at "${point%:*}" "${point#*:}"

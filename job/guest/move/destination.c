@@ -328,9 +328,6 @@ static void send_prepared(struct guest *g, const struct guest_event *ev)
 	m.gen = ev->gen;
 	m.token = (ProtobufCBinaryData){sizeof(destination.token), destination.token};
 	m.key = (ProtobufCBinaryData){sizeof(destination.key), destination.key};
-	m.has_takes_pages = m.takes_pages = true;
-	m.has_stream_version = true;
-	m.stream_version = TEST_NUMBER("destination/stream-version", ENGINE_STREAM_VERSION);
 	move_note_step("criu is ready");
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_PREPARE_RESULT, &m.base);
 }

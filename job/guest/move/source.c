@@ -67,11 +67,10 @@ static struct {
 		uint8_t key[ENGINE_KEY_SIZE];
 		uint16_t port;
 		uint32_t node;
-		bool takes_pages, urgent;     /* see MovePrepareResult and MoveBegin */
-		bool unless_listening;        /* see MoveBegin */
+		bool is_live, urgent;         /* see MoveBegin */
+		bool unless_listening;        /* likewise */
 		bool forwards_ports;          /* likewise */
 		bool may_stash;               /* see CheckpointRequest */
-		uint32_t stream_version;      /* the destination's ENGINE_STREAM_VERSION */
 		uint32_t bandwidth, downtime; /* Mbit/s and ms; [moves] in mosixd.conf(5) */
 	} to;
 
@@ -123,11 +122,11 @@ static void take_move_target(const Mosix__MoveBegin *m)
 	source.to = (struct target){
 		.port = (uint16_t)m->port,
 		.node = m->destination,
-		.takes_pages = m->takes_pages,
+		.is_live = m->takes_pages,
+		.may_stash = true,
 		.urgent = m->urgent,
 		.unless_listening = m->unless_listening,
 		.forwards_ports = m->forwards_ports,
-		.stream_version = m->stream_version,
 		.bandwidth = m->bandwidth,
 		.downtime = m->downtime,
 	};
@@ -136,11 +135,9 @@ static void take_move_target(const Mosix__MoveBegin *m)
 	memcpy(source.to.key, m->key.data, sizeof(source.to.key));
 }
 
-/* Asks for stream version 1, because mosix-store compares and compresses the pages itself. */
 static void take_checkpoint_target(struct guest *g, const Mosix__CheckpointRequest *m)
 {
-	source.to = (struct target){.takes_pages = true, .stream_version = 1};
-	source.to.may_stash = m->may_stash;
+	source.to = (struct target){.is_live = true, .may_stash = m->may_stash};
 	snprintf(source.to.address, sizeof(source.to.address), "%s", basename(m->path));
 	later_writes_watch(g, m);
 }
@@ -295,7 +292,7 @@ static void retry_or_give_up(struct guest *g, const struct moment *m)
 static void start_search(struct guest *g, enum obstacle_search search, inspector_done_fn *done)
 {
 	obstacles_search(&source.inspector, streams_stdio(g->streams), search,
-			 source.to.stream_version, done);
+			 ENGINE_STREAM_VERSION, done);
 }
 
 static void on_first_search(void *g, void *answer)
@@ -415,18 +412,16 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	d.bandwidth_mbit = source.to.bandwidth;
 	d.downtime_ms = source.to.downtime;
 	d.urgent = source.to.urgent;
-	d.stream_version = source.to.stream_version;
-	d.may_stash = source.to.may_stash || source.to.stream_version >= 5;
-	if (source.to.takes_pages && !d.parks && !awaits_memory(&g->copy))
-		r = write_watch_begin(move_engine(), g->copy.cgroup, &source.waits,
-				      d.stream_version >= 5);
+	d.may_stash = source.to.may_stash;
+	if (source.to.is_live && !d.parks && !awaits_memory(&g->copy))
+		r = write_watch_begin(move_engine(), g->copy.cgroup, &source.waits, !d.checkpoint);
 	if (r < 0) {
 		fail_watch(g, r);
 		return;
 	}
 	d.store_fd = store_process_take_stream(g->store);
 	move_follow_copy(g);
-	r = engine_copy(move_engine(), &d, source.to.takes_pages);
+	r = engine_copy(move_engine(), &d, source.to.is_live);
 	fd_close(d.store_fd);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot copy the job's memory");
@@ -625,24 +620,8 @@ static int find_own_settings(struct guest *g, struct own_settings *s, struct err
 {
 	const struct job_copy *c = &g->copy;
 	const int r = own_settings_find(s, c->cgroup, c->init, FREEZE_MS);
-	const uint32_t version = job_copy_is_saving(c) ? UINT32_MAX : source.to.stream_version;
 
-	if (r < 0)
-		return err_sys(e, r, "cannot read the settings of the job's threads");
-	if (s->amx_count && version < 7)
-		return err_set(e, -ENOTSUP,
-			       "the job would lose its permission to use AMX; upgrade MOSIX on the "
-			       "destination");
-	if (!s->count || version >= 10)
-		return 0;
-	for (size_t i = 0; i < s->count; i++)
-		if (!own_setting_is_ignored_trap(&s->list[i]))
-			return err_set(e, -ENOTSUP,
-				       "the job would lose %s; upgrade MOSIX on the destination",
-				       own_setting_name(&s->list[i]));
-	daemon_tell_user(g->daemon, "a process stops ignoring SIGTRAP on its next node, which has "
-				    "an older MOSIX");
-	return 0;
+	return r < 0 ? err_sys(e, r, "cannot read the settings of the job's threads") : 0;
 }
 
 /* Refusals belong here: once the dump has begun, the destination no longer learns their reason. */
@@ -662,8 +641,7 @@ static void pack_for_dump(struct guest *g)
 		GUEST_STEP(g, FAILED, .text = e.text);
 		return;
 	}
-	if (own_terminals_take(&source.terminals, g->copy.cgroup,
-			       d.checkpoint || source.to.stream_version >= 8, &e) < 0) {
+	if (own_terminals_take(&source.terminals, g->copy.cgroup, &e) < 0) {
 		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
 		return;
 	}
@@ -739,7 +717,7 @@ static void report_frozen(struct guest *g, const struct obstacles *o)
 	source.lacks_locks = !o->moment.has_locks;
 	g->copy.watches_names = o->watches_names;
 	if (g->copy.watches_names && source.to.node != g->copy.spec->home &&
-	    (!g->copy.spec->tethered || source.to.stream_version < 4))
+	    (!g->copy.spec->tethered || job_copy_is_saving(&g->copy)))
 		move_warn_of_harm(g, "the job watches for new files, and may stop that on a remote "
 				     "disk, as tail -F does; start it on the other node.");
 	/* Home counts the downtime from the freeze. */
@@ -869,12 +847,11 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.user = job_spec_user(g->copy.spec);
 	d.own_network = g->copy.spec->network != NULL;
 	d.renumber_files = g->copy.spec->renumber_files;
-	d.keeps_numbers = obstacles_keeps_numbers(&g->copy, source.to.stream_version);
-	if (job_copy_keeps_numbers(&g->copy))
+	d.keeps_numbers = job_copy_keeps_numbers(&g->copy);
+	if (d.keeps_numbers)
 		d.view = g->copy.view;
 	d.lacks_updated_files = source.lacks_updated_files && !job_copy_is_saving(&g->copy);
 	d.lacks_locks = source.lacks_locks && !job_copy_is_saving(&g->copy);
-	d.warns_of_numbers = !d.checkpoint && source.to.stream_version < 8;
 	d.terminals = &source.terminals;
 	d.carried = source.found.carried.files;
 	d.carried_count = source.found.carried.count;

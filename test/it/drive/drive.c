@@ -368,7 +368,6 @@ static void freeze_and_dump(struct move *m)
 				.token = m->token,
 				.key = m->key,
 				.downtime_ms = 1, /* forces many rounds */
-				.stream_version = ENGINE_STREAM_VERSION,
 				.state = STATE_TEXT,
 				.state_len = strlen(STATE_TEXT),
 				.waits = &waits};
