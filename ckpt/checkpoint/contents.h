@@ -12,8 +12,6 @@
 #include "ckpt/checkpoint/series.h"
 #include "ckpt/kept/list.h"
 
-#define PIECE_IN_BASE (1ull << 62)
-
 struct contents;
 
 /* Borrows both arguments. Returns NULL when out of memory. */

@@ -15,6 +15,7 @@
 #include "ckpt/kept/limits.h"
 #include "ckpt/kept/survey.h"
 #include "ckpt/process/own_shm.h"
+#include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -46,9 +47,15 @@ struct save_files {
 	uint8_t piece[KEPT_PIECE];
 };
 
+/* An upgrade replaces such a file, so it is kept beyond the limit, and never on a shelf. */
+static bool is_of_mosix(const Kept__File *f)
+{
+	return kept_is_program(f) && path_is_within(f->path, libexec_dir());
+}
+
 static bool can_wait_for_thaw(const struct save_files *s, const Kept__File *f)
 {
-	if (f->uses & (KEPT_WRITES | KEPT_SCRATCH) || !(f->uses & KEPT_READS))
+	if (f->uses & (KEPT_WRITES | KEPT_SCRATCH) || !(f->uses & KEPT_READS) || is_of_mosix(f))
 		return false;
 	if (kept_is_program(f))
 		return true;
@@ -76,8 +83,6 @@ static void leave_out(struct save_files *s, Kept__File *f, const char *why)
 	free(steal_ptr(f->pieces));
 	f->sums.len = f->n_pieces = f->shelf = 0;
 	f->has_sums = f->has_shelf = false;
-	if (f->uses & KEPT_INIT)
-		return;
 	s->left_out_count++;
 	if (!s->left_out || (f->uses & KEPT_WRITES && !(s->left_out->uses & KEPT_WRITES))) {
 		s->left_out = f;
@@ -124,7 +129,7 @@ static const Kept__File *find_in_base(const struct save_files *s, const Kept__Fi
 {
 	const Kept__File *old = kept_list_find(s->to.of_base, f->path);
 
-	return old && !old->shelf ? old : NULL;
+	return old && !old->shelf && kept_has_contents(old) ? old : NULL;
 }
 
 static void refer_to(Kept__File *f, const Kept__File *old)
@@ -167,14 +172,15 @@ static int choose_files(struct save_files *s, int root)
 			leave_out(s, c->file, "it is no file of the job's home");
 			continue;
 		}
-		if (c->file->size > room && !is_semaphore(c->file) &&
+		if (c->file->size > room && !is_of_mosix(c->file) && !is_semaphore(c->file) &&
 		    !may_be_overwritten(s, c->file)) {
 			leave_out(s, c->file, "too large for --keep-files");
 			continue;
 		}
 		if (add_pieces(c->file) < 0)
 			return -ENOMEM;
-		room -= MIN(room, c->file->size);
+		if (!is_of_mosix(c->file))
+			room -= MIN(room, c->file->size);
 		c->fd = clock_ms() < s->thaw_at_ms ? kept_open_file(root, c->file) : -ETIME;
 		if (c->fd < 0)
 			leave_out(s, c->file, c->fd == -ETIME ? TOO_SLOW : strerror(-c->fd));
@@ -229,8 +235,7 @@ static int copy_pieces(struct save_files *s, const struct candidate *c, struct c
 		}
 		sum = kept_sum_of(s->to.list, s->piece, len);
 		memcpy(f->sums.data + i * sizeof(sum), &sum, sizeof(sum));
-		/* mosix-init is only ever compared. */
-		if (f->uses & KEPT_INIT || is_zero(s->piece, len))
+		if (is_zero(s->piece, len))
 			continue;
 		if (old && kept_has_sum(old, i, sum)) {
 			f->pieces[i] = old->pieces[i] | PIECE_IN_BASE;

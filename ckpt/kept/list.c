@@ -184,6 +184,14 @@ void kept_list_warn(Kept__List *list, const char *fmt, ...)
 		free(copy);
 }
 
+/* Releases up to 0.9.1 stored only the hashes of mosix-init, with pieces that stand for zeroes. */
+bool kept_has_contents(const Kept__File *f)
+{
+	if (f->uses & KEPT_INIT)
+		return f->n_pieces && f->pieces[0] & ~PIECE_IN_BASE;
+	return f->has_sums;
+}
+
 bool kept_is_program(const Kept__File *f)
 {
 	return !(f->uses & KEPT_WRITES) &&

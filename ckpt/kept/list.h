@@ -22,6 +22,7 @@
 #include "common/err.h"
 
 #define KEPT_PIECE (1u << 20)
+#define PIECE_IN_BASE (1ull << 62) /* see ckpt/checkpoint/contents.h */
 #define KEPT_SECRET_SIZE 32u
 #define KEPT_SECOND_NS 1000000000
 #define KEPT_ACL "system.posix_acl_access"
@@ -65,6 +66,8 @@ int kept_list_reserve(Kept__List *list, size_t bytes);
 /* Adds a line for the user's standard error. Of a flood, only the first lines stay. */
 void kept_list_warn(Kept__List *list, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
+/* True if the checkpoint holds the bytes of @f. */
+bool kept_has_contents(const Kept__File *f);
 /* True for a program, a library, or a mapped file of the system. */
 bool kept_is_program(const Kept__File *f);
 /* True for a semaphore to which Python has given a random name. It is a part of the job's state. */
