@@ -22,6 +22,20 @@ int err_set(struct err *e, int r, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(e->text, sizeof(e->text), fmt, ap);
 	va_end(ap);
+	e->cause = CAUSE_OTHER;
+	return r;
+}
+
+int err_because(struct err *e, int r, enum cause cause, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (!e)
+		return r;
+	va_start(ap, fmt);
+	vsnprintf(e->text, sizeof(e->text), fmt, ap);
+	va_end(ap);
+	e->cause = cause;
 	return r;
 }
 
@@ -36,6 +50,7 @@ int err_sys(struct err *e, int r, const char *fmt, ...)
 	va_end(ap);
 	err_append(e, ": ");
 	err_append(e, strerror(-r));
+	e->cause = CAUSE_OTHER;
 	return r;
 }
 

@@ -63,6 +63,7 @@ struct engine_event {
 	pid_t pid;
 	bool refused;
 	char text[ERR_MAX];
+	enum cause cause;    /* of FAILED */
 	const uint8_t *data; /* valid until the next engine call */
 	size_t data_len;
 	struct steps steps; /* the worker's steps since the previous event */

@@ -53,6 +53,8 @@ struct job_network {
 /* daemon/moves/pull.c keeps this state for a job whose tether has asked for home. */
 struct job_pull {
 	char why[192];          /* what the job was doing, as in Pull.text */
+	uint32_t cause;         /* as in Pull */
+	bool waits;             /* likewise */
 	uint8_t successes;      /* how often it has come home */
 	uint8_t repeats;        /* see program_count_repeats() */
 	uint8_t failures;       /* moves that have failed in a row */

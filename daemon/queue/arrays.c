@@ -116,7 +116,7 @@ static void end_waiting_tasks(struct mosixd *d, struct task_array *a, uint32_t s
 static void end_array(struct mosixd *d, struct task_array *a)
 {
 	Mosix__WaitingJob *m = a->job->record;
-	struct err e = {""};
+	struct err e = {0};
 
 	if (m->has_end_status && m->end_status != m->failed_status) {
 		m->has_end_status = false;

@@ -108,6 +108,7 @@ struct guest_event {
 	/* The machine does not read the rest, which is for the actions. */
 	bool refused;     /* a failure is no fault: the job cannot move now */
 	const char *text; /* why the move or checkpoint fails, if this event fails it */
+	enum cause cause;
 	const void *detail;
 };
 

@@ -39,6 +39,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/err.h"
+
 enum {
 	HANDOVER_PREPARE_MS = 10000,  /* from MovePrepare to MovePrepareResult */
 	HANDOVER_PROGRESS_MS = 30000, /* without a sign of progress */
@@ -190,6 +192,7 @@ struct handover_event {
 	bool has_locks; /* PROGRESS: the frozen job holds a file lock */
 	enum handover_guest_event guest;
 	enum handover_phase phase;
+	enum cause cause;
 	const char *text; /* may be NULL */
 };
 
@@ -224,6 +227,7 @@ struct handover_action {
 	bool source; /* SEND: the participant involved is the source, not the destination */
 	bool refused;
 	bool ok;
+	enum cause cause;
 	const char *text; /* FAILED, LOST, NOTE: the reason for users; static, or the event's */
 };
 
