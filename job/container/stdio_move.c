@@ -17,9 +17,7 @@
 #include "job/container/terminal.h"
 #include "job/link/pieces.h"
 
-#define STDIO_VERSION 1u
-/* Only for a job with extra streams, because older nodes cannot read it. */
-#define STDIO_VERSION_EXTRA 2u
+#define STDIO_VERSION 2u /* checkpoints may hold version 1, which has no extra streams */
 
 _Static_assert(ENGINE_INHERIT_MAX == STDIO_INHERIT_MAX + CARRIED_MAX, "all that a job inherits");
 
@@ -150,7 +148,7 @@ int stdio_pack(const struct stdio *s, struct packer *p)
 {
 	int r = 0;
 
-	pack_u32(p, s->extra ? STDIO_VERSION_EXTRA : STDIO_VERSION);
+	pack_u32(p, STDIO_VERSION);
 	for (int i = 0; i < 3; i++)
 		pack_u8(p, (uint8_t)s->kinds[i]);
 	pack_u8(p, s->err_to_out);
@@ -159,7 +157,7 @@ int stdio_pack(const struct stdio *s, struct packer *p)
 		r = pack_pipe(s, i, p);
 	if (r >= 0 && stdio_has_tty(s))
 		r = pack_tty(s, p);
-	if (r >= 0 && s->extra)
+	if (r >= 0)
 		r = pack_extra(s, p);
 	return r < 0 ? r : p->failed ? -ENOMEM : 0;
 }
@@ -303,13 +301,13 @@ static int restore_streams(struct stdio *s, struct unpacker *u, const struct con
 	}
 	s->err_to_out = unpack_bool(u);
 	s->input_ended[LINK_IN] = unpack_bool(u);
-	if (u->failed || (version != STDIO_VERSION && version != STDIO_VERSION_EXTRA))
+	if (u->failed || version < 1 || version > STDIO_VERSION)
 		return -EPROTO;
 	for (unsigned int i = 0; i < 3 && r >= 0; i++)
 		r = restore_pipe(s, i, u, owner, all);
 	if (r >= 0 && stdio_has_tty(s))
 		r = restore_tty(s, u, c, owner, all);
-	if (r >= 0 && version == STDIO_VERSION_EXTRA)
+	if (r >= 0 && version > 1)
 		r = restore_extra(s, u, owner, all);
 	return u->failed ? -EPROTO : r;
 }

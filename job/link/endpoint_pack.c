@@ -11,9 +11,7 @@
 #include "common/pack.h"
 #include "job/link/endpoint_priv.h"
 
-#define ENDPOINT_VERSION 1u
-/* Only for an endpoint with extra streams, because older nodes cannot read it. */
-#define ENDPOINT_VERSION_EXTRA 2u
+#define ENDPOINT_VERSION 2u /* checkpoints may hold version 1, which has no extra streams */
 /* Larger offsets cannot occur in practice and could cause overflows. */
 #define OFFSET_MAX (UINT64_MAX >> 2)
 
@@ -53,13 +51,11 @@ static void control_pack(struct packer *p, const struct control_queue *q)
 
 int endpoint_pack(const struct endpoint *ep, uint8_t **ret, size_t *ret_len)
 {
-	const bool has_extra = ep->stream_end > LINK_EXTRA;
 	struct packer p = {0};
 
-	pack_u32(&p, has_extra ? ENDPOINT_VERSION_EXTRA : ENDPOINT_VERSION);
+	pack_u32(&p, ENDPOINT_VERSION);
 	pack_u8(&p, (uint8_t)ep->side);
-	if (has_extra)
-		pack_u8(&p, (uint8_t)ep->stream_end);
+	pack_u8(&p, (uint8_t)ep->stream_end);
 	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		if (s == LINK_CONTROL)
 			continue;
@@ -137,11 +133,11 @@ int endpoint_unpack(struct endpoint **ret, const uint8_t *data, size_t len)
 	struct unpacker u = {.data = data, .len = len};
 	uint32_t version = unpack_u32(&u);
 	uint8_t side = unpack_u8(&u);
-	const uint8_t end = version == ENDPOINT_VERSION_EXTRA ? unpack_u8(&u) : LINK_EXTRA;
+	const uint8_t end = version == 1 ? LINK_EXTRA : unpack_u8(&u);
 	int r;
 
-	if ((version != ENDPOINT_VERSION && version != ENDPOINT_VERSION_EXTRA) ||
-	    side != ENDPOINT_GUEST || end < LINK_EXTRA || end > LINK_STREAM_END)
+	if (version < 1 || version > ENDPOINT_VERSION || side != ENDPOINT_GUEST ||
+	    end < LINK_EXTRA || end > LINK_STREAM_END)
 		return -EPROTO;
 	r = endpoint_new(&ep, ENDPOINT_GUEST);
 	for (unsigned int s = 0; r >= 0 && s < end; s++) {

@@ -202,6 +202,8 @@ int travel_unpack(struct travel *t, struct unpacker *u, struct engine_inherit *i
 	struct traps traps;
 	int r = items > CARRIED_MAX ? -EPROTO : 0;
 
+	if (!items)
+		return 0;
 	unpack_copy(u, &traps, sizeof(traps));
 	for (uint32_t i = 0; r == 0 && i < items; i++) {
 		r = unpack_one(t, u, i, &inherit[*count]);
@@ -390,6 +392,8 @@ const struct carriable *travel_found(const struct travel *t)
 void travel_pack(const struct travel *t, struct packer *p)
 {
 	pack_u32(p, (uint32_t)t->found.count);
+	if (!t->found.count)
+		return;
 	pack_raw(p, &t->found.traps, sizeof(t->found.traps));
 	for (const struct item *i = t->items; i < t->items + t->found.count; i++) {
 		pack_u32(p, (uint32_t)i->home_fd);

@@ -13,30 +13,27 @@
 #include "job/guest/move/move.h"
 
 #define STATE_MAGIC 0x4a58534d /* "MSXJ" */
-#define STATE_VERSION 2u       /* checkpoints store it: keep reading each version from 2 on */
-/* Only for a job with carried descriptors, which an older guest must refuse. */
-#define STATE_VERSION_CARRIED 3u
+#define STATE_VERSION 3u
+/* Checkpoints may hold this one, which has no carried descriptors and may lack the last parts. */
+#define STATE_VERSION_MIN 2u
 
 int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t **ret,
 		       size_t *ret_len)
 {
-	const bool carries = travel_found(g->travel)->count;
 	struct packer p = {0};
 	int r;
 
 	pack_u32(&p, STATE_MAGIC);
-	pack_u32(&p, carries ? STATE_VERSION_CARRIED : STATE_VERSION);
+	pack_u32(&p, STATE_VERSION);
 	pack_u64(&p, g->copy.job);
 	pack_u32(&p, g->state_serial);
 	pack_u64(&p, g->signal_seq);
 	pack_u8(&p, g->copy.stopped);
 	pack_u64(&p, stats_max_rss(g->stats));
 	r = streams_pack(g->streams, &p);
-	if (carries)
-		travel_pack(g->travel, &p);
+	travel_pack(g->travel, &p);
 	if (r >= 0)
 		r = network_pack(g->network, &p);
-	/* An older guest ignores the last parts, and does not send them. */
 	if (r >= 0)
 		r = streams_pack_pieces(g->streams, &p);
 	if (r >= 0 && g->copy.spec->spread)
@@ -79,13 +76,13 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	signal_seq = unpack_u64(&u);
 	stopped = unpack_bool(&u);
 	max_rss = unpack_u64(&u);
-	if (u.failed || magic != STATE_MAGIC || version < STATE_VERSION ||
-	    version > STATE_VERSION_CARRIED || (job != g->copy.job && is_move))
+	if (u.failed || magic != STATE_MAGIC || version < STATE_VERSION_MIN ||
+	    version > STATE_VERSION || (job != g->copy.job && is_move))
 		return err_set(
 			e, -EPROTO,
 			"the source sent guest state in a format unknown to this version of MOSIX");
 	r = streams_unpack(g->streams, &u, !keeps_deputy, ret_inherit, ret_count, e);
-	if (r >= 0 && version == STATE_VERSION_CARRIED)
+	if (r >= 0 && version > STATE_VERSION_MIN)
 		r = travel_unpack(g->travel, &u, ret_inherit, ret_count, e);
 	if (r >= 0)
 		r = network_unpack(g->network, &u, e);
