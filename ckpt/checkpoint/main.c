@@ -89,9 +89,6 @@ static int run_order(struct store *s, const char *verb, const char *tree)
 	if (!s->request || !s->request->spec || s->request->key.len != KEY_SIZE ||
 	    !s->request->path || (as_root && !is_parked_image(s->request->path)))
 		return err_set(&s->err, -EPROTO, STORE_PROGRAM " got an incomplete order");
-	if (s->request->parking && !as_root)
-		return err_set(&s->err, -ENOTSUP,
-			       "an older MOSIX started the job; move it once, then try again");
 	s->tree_fd = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	r = s->tree_fd < 0 ? -errno : 0;
 	if (r == 0)

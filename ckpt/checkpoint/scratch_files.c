@@ -330,7 +330,7 @@ int scratch_files_add(const struct saved_job *job)
 	int n, r;
 
 	if (!job->dump->first_start_usec)
-		return 0; /* an older mosixd has started the job */
+		return 0; /* the job comes from a checkpoint that lacks it */
 	n = tasks_list(job->dump->cgroup, &pids);
 	r = n < 0 ? n : add_top(&s, "/tmp", true);
 	if (r == 0)

@@ -251,7 +251,7 @@ void open_files_explain(const char *cgroup, struct err *e)
 
 /* ------------------------------------------------------------------ the destination */
 
-/* Sources and checkpoints of release 0.2.0 give no details, and those of 0.3.0 no devices. */
+/* Checkpoints of release 0.2.0 give no details, and those of 0.3.0 no devices. */
 static bool is_valid(const Worker__OpenFiles *f)
 {
 	return f->n_places == f->n_inodes && (!f->n_details || f->n_details == f->n_places) &&
@@ -380,7 +380,7 @@ int open_files_compare(const struct open_files_job *job, const Worker__Extra *ex
 	int r;
 
 	if (!extra->n_files)
-		return 0; /* an older source sends no list */
+		return 0; /* a checkpoint may lack the list */
 	s = snapshot_take(job->cgroup);
 	r = find_home_mounts(job, &c.mounts);
 	for (struct job_process *p = NULL; r == 0 && snapshot_next_process(s, &p);) {

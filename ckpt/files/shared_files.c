@@ -327,7 +327,7 @@ int shared_files_ask(const struct proc_file *file, unsigned long request, void *
 	return fd < 0 || file_reader_ioctl(fd, request, arg) < 0 ? -ENOTTY : 0;
 }
 
-/* Returns bits of enum mfs_use. Other file systems and older servers cannot tell. */
+/* Returns bits of enum mfs_use. Other file systems cannot tell. */
 static uint32_t ask_server(const struct proc_file *file, unsigned long request)
 {
 	uint32_t uses;

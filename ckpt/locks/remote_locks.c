@@ -40,17 +40,13 @@ static int query_locks(struct remote_locks *l, pid_t pid, int fd, struct mfs_loc
 	return ret->flock || ret->count ? steal_fd(&copy) : -1;
 }
 
-/*
- * True if the lock at @index is an open file description lock. An older mosix-mfs has no probe. The
- * lock's own range then serves as one, which fails if another shared lock overlaps it.
- */
-static bool is_ofd(int copy, const struct mfs_locks *l, uint32_t index)
+/* True if the lock at @index is an open file description lock. */
+static bool is_ofd(int copy, uint32_t index)
 {
 	struct flock fl = {.l_type = F_WRLCK,
 			   .l_whence = SEEK_SET,
-			   .l_start = l->has_probe ? MFS_LOCK_PROBE + index
-						   : (off_t)l->list[index].start,
-			   .l_len = l->has_probe ? 1 : (off_t)l->list[index].len};
+			   .l_start = MFS_LOCK_PROBE + index,
+			   .l_len = 1};
 
 	return fcntl(copy, F_OFD_GETLK, &fl) == 0 && fl.l_type == F_UNLCK;
 }
@@ -71,7 +67,7 @@ static int sort_record_locks(void *arg)
 		const struct mfs_record_lock *k = &s->locks->list[i];
 
 		d->list[i] = *k;
-		if (is_ofd(s->copy, s->locks, i))
+		if (is_ofd(s->copy, i))
 			d->kinds[i] = LOCK_KIND_OFD;
 		else if (k->pid == (uint32_t)s->pid)
 			d->kinds[i] = LOCK_KIND_POSIX;

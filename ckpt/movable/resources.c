@@ -173,7 +173,7 @@ static const struct {
 		"it has unread inotify events{in}" SOON},
 	[RESOURCE_OWN_TERMINAL] = {ALWAYS(DELAYS),
 		"it has /dev/tty open{in}; try again when that is closed"},
-	/* A saved job may go on at a node that is too old to put such data back. */
+	/* Only a move takes such data along. */
 	[RESOURCE_UNREAD_TERMINAL] = {FOR(0, DELAYS, DELAYS, 0), UNREAD_TERMINAL},
 	[RESOURCE_FULL_TERMINAL] = {ALWAYS(DELAYS), UNREAD_TERMINAL},
 	[RESOURCE_OPEN_WALK] = {ALWAYS(DELAYS),

@@ -69,7 +69,6 @@ struct briefing_file {
 	dev_t shm_dev;        /* of the job's /dev/shm, in which only the user can */
 	gid_t groups[BRIEFING_GROUPS_MAX];
 	struct held_file held[BRIEFING_HELD_MAX]; /* sorted by held_compare(), each file once */
-	/* The file of an older worker ends here, within a page, so this reads as 0. */
 	uint32_t carried_count;
 	struct carried_file carried[CARRIED_MAX];
 	uint64_t max_processes; /* as in struct namespace_owner */

@@ -101,7 +101,7 @@ static int fail_again(int fd, const ProtobufCBinaryData *saved_peer)
 
 	if (saved_peer->len > sizeof(peer))
 		return -EBADMSG;
-	/* criu keeps the peer only with unread data, and an older source saves none. */
+	/* criu keeps the peer only with unread data, and a checkpoint may lack it. */
 	if (saved_peer->len)
 		memcpy(&peer, saved_peer->data, saved_peer->len);
 	else if (!unread || !socket_last_peer(fd, &peer))

@@ -18,8 +18,7 @@ bool saved_registers_differ(const Worker__Extra *extra);
 /*
  * Checks the images in the directory @images. Returns 0, or a negative errno with a message.
  *
- * Images of an older release do not name their CPU, and are refused if this one has more registers.
- * The job's home normally prevents that, but an older home does not.
+ * Stored images that do not name their CPU are refused if this one has more registers.
  */
 int saved_registers_check(int images, const Worker__Extra *extra, struct err *e);
 

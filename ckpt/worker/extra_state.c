@@ -310,8 +310,8 @@ static int save_numbers(const struct saving *v)
 static int tell_missed_events(struct destination *d)
 {
 	/*
-	 * The source has delivered the events up to the freeze. An older source does not say how
-	 * long ago that was, so assume a second.
+	 * The source has delivered the events up to the freeze. If a checkpoint does not say how
+	 * long ago that was, assume a second.
 	 */
 	const int64_t before = d->extra->has_frozen ? (int64_t)d->extra->frozen + 100 : 1000;
 	const char *paths[ENGINE_MOUNTS_MAX + 1] = {d->cmd->root};

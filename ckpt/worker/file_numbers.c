@@ -250,7 +250,7 @@ static enum recorded compare_recorded(const Worker__Extra *extra, const struct n
 	return RECORDED_NOT;
 }
 
-/* Serves a source or checkpoint before release 0.5.0, which has no notes. */
+/* Serves a checkpoint before release 0.5.0, which has no notes. */
 static int compare_found(void *destination, const struct numbered_file *file)
 {
 	struct destination *d = destination;
@@ -259,11 +259,8 @@ static int compare_found(void *destination, const struct numbered_file *file)
 	if (recorded == RECORDED_SAME)
 		return 0;
 	if (file->kind == NUMBERED_UPDATED || may_renumber(d, file->name) ||
-	    (d->checkpoint && recorded == RECORDED_NOT))
+	    recorded == RECORDED_NOT)
 		return warn_once(d, file->name);
-	if (!d->checkpoint)
-		return err_set(&d->err, -ESTALE, "process %d has locked a part of %.200s: %s; %s",
-			       (int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
 	return err_set(
 		&d->err, -ESTALE,
 		"the locked file %.200s is not where it was: %s; restore the job on the node "

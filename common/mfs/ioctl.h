@@ -9,9 +9,6 @@
 #include <stdint.h>
 #include <sys/ioctl.h>
 
-/* While this file exists, mosix-mfs also answers the mere questions of AGENT_UID. */
-#define MFS_ANSWERS_AGENTS "/run/mosix/mfs-answers-agents"
-
 #define MFS_LOCKS_MAX 120
 
 struct mfs_record_lock {
@@ -22,10 +19,10 @@ struct mfs_record_lock {
 };
 
 struct mfs_locks {
-	uint32_t flock;     /* LOCK_SH, LOCK_EX, 0 */
-	uint32_t count;     /* all record locks; only the first MFS_LOCKS_MAX are listed */
-	uint32_t files;     /* open files, on any server, through which this node holds locks */
-	uint32_t has_probe; /* MFS_LOCK_PROBE works; 0 from an older mosix-mfs */
+	uint32_t flock; /* LOCK_SH, LOCK_EX, 0 */
+	uint32_t count; /* all record locks; only the first MFS_LOCKS_MAX are listed */
+	uint32_t files; /* open files, on any server, through which this node holds locks */
+	uint32_t padding;
 	struct mfs_record_lock list[MFS_LOCKS_MAX];
 };
 

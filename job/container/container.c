@@ -273,8 +273,8 @@ static int build_binds(struct container *c, const struct container_trees *t, str
 				       t->read_only && word_list_has(t->read_only, t->home[i]), e);
 	}
 	/*
-	 * Elsewhere bind the view for the job's home. A mosix-mfs from before an upgrade may lack
-	 * these views; then bind the plain mount, unless that would evade the exports.
+	 * Elsewhere bind the view for the job's home. While mosix-mfs does not offer it,
+	 * bind the plain mount, unless that would evade the exports.
 	 */
 	if (strcmp(t->tree, "/") != 0)
 		snprintf(mfs, sizeof(mfs), CONF_MFS_HOME "-%u", t->home_node);
@@ -602,7 +602,7 @@ static int add_scratch(struct container *c, const struct container_trees *t, str
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)
 {
-	/* The fail point builds the container of an older version. */
+	/* The fail point builds a container that shares nothing, as a checkpoint may hold. */
 	const bool shares = FAIL_POINT("container/share") >= 0;
 	const bool shares_dev = shares && t->bound_to_home && !t->gpu_count && can_share_dev();
 	int r;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads which PIDs this machine uses. mosixd needs that to choose a job's block of PIDs
- * (daemon/home/job_pids.h), because the job takes any PID in its block for its own. A mosixd of
- * release 0.4.0 chooses among the proposals of its clients instead.
+ * (daemon/home/job_pids.h), because the job takes any PID in its block for its own.
  */
 #ifndef MOSIX_JOB_CONTAINER_PID_RANGE_H
 #define MOSIX_JOB_CONTAINER_PID_RANGE_H

@@ -17,7 +17,6 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
-#include "common/mfs/ioctl.h"
 #include "common/rights/confine.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
@@ -71,8 +70,7 @@ static int give_up_root(const struct job_copy *c, enum inspector_rights rights)
 {
 	const struct file_user user = job_spec_user(c->spec);
 
-	/* A mosix-mfs from before 0.9.0 tells only root about the job's locks. */
-	if (rights == INSPECTOR_IS_ROOT || !user.uid || !path_exists(MFS_ANSWERS_AGENTS))
+	if (rights == INSPECTOR_IS_ROOT || !user.uid)
 		return 0;
 	if (rights == INSPECTOR_MEASURES)
 		enter_namespace(c->init, "ns/ipc");

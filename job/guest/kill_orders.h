@@ -17,7 +17,7 @@ struct kill_orders *kill_orders_new(const struct job_copy *copy, struct daemon_c
 /* Handles MSG_KILL_ORDER, and changes @m. */
 void kill_orders_take(struct kill_orders *k, Mosix__Kill *m);
 
-/* These carry the record of sent signals through a move. An older guest sends none. */
+/* These carry the record of sent signals through a move. A parked image may lack it. */
 void kill_orders_pack(const struct kill_orders *k, struct packer *p);
 void kill_orders_unpack(struct kill_orders *k, struct unpacker *u);
 

@@ -11,8 +11,7 @@
  *	from the guest    one byte with each descriptor that the order announces
  *	from process 1    the byte WAITING_VERSION; it then goes on as init.h describes
  *
- * After any failure the socket just closes, and nothing of the job has run. The mosix-init of an
- * older home fails at once, because it takes the socket for a bad specification.
+ * After any failure the socket just closes, and nothing of the job has run.
  */
 #ifndef MOSIX_JOB_INIT_WAITING_H
 #define MOSIX_JOB_INIT_WAITING_H

@@ -4,8 +4,8 @@
  * endpoint on the path of the job link, so it loses and repeats nothing. Unlike the first one it
  * belongs to one copy of the job, and does not move.
  *
- * The guest opens it with its first record. So an older node never sees a frame of it. The guest's
- * HELLO has a random *epoch* as its seq; when that changes, the deputy begins anew.
+ * The guest opens it with its first record. The guest's HELLO has a random *epoch* as its seq; when
+ * that changes, the deputy begins anew.
  *
  * A record is a u32 kind, a u32 id, an i32 value, a u32 length and that many bytes. The guest
  * gives each descriptor an id, and uses none twice. Across epochs only the deputy's own number of

@@ -16,9 +16,8 @@
  * DATA: seq is the stream offset of the first byte, counted from the job's start. A frame of output
  * is a piece (job/link/pieces.h).
  *
- * ACK: all bytes before seq are delivered. For standard input that means read by the job (before
- * 0.4.0: written to its pipe); for keys, written to its terminal; for output, written to the user's
- * descriptor. With
+ * ACK: all bytes before seq are delivered. For standard input that means read by the job; for
+ * keys, written to its terminal; for output, written to the user's descriptor. With
  * arg = LINK_ACK_EOF the end of the stream is delivered too. For the stream LINK_CONTROL, seq is
  * the number of the last control message that was acted upon.
  *
@@ -38,7 +37,7 @@
  * - SIGNAL: send the signal arg to the job's main process, or with LINK_SIGNAL_GROUP to its process
  *   group (for signals that the deputy's whole group got).
  * - WINSIZE: the body is a struct winsize. With arg = LINK_PARENT_ENDED it says instead that the
- *   deputy's parent has ended, so the job's must; a guest before 0.4.0 would refuse a new kind.
+ *   deputy's parent has ended, so the job's must. The deputies in a family's checkpoint say it so.
  * - TERMIOS: the body is a struct termios.
  * - CONT: the deputy was continued; continue the job's processes.
  * - GROUND: arg is 1 if the deputy is in the foreground of the user's terminal. If it is 0, the job
@@ -97,9 +96,8 @@
 
 /*
  * Three streams serve the job's standard descriptors of kind STDIO_PIPE. Two more serve its
- * terminal if any descriptor is of kind STDIO_TTY. The extra streams serve descriptors above 2, and
- * exist only if the job's node has NodeInfo.descriptors. Each such descriptor takes one number of a
- * pair: the even one for input, the odd one for output.
+ * terminal if any descriptor is of kind STDIO_TTY. The extra streams serve descriptors above 2.
+ * Each such descriptor takes one number of a pair: the even one for input, the odd one for output.
  */
 enum link_stream {
 	LINK_IN,      /* deputy -> guest */

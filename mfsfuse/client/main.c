@@ -268,7 +268,6 @@ static int start_client(struct err *e)
 	if (r < 0)
 		return r;
 	if (!opt.standalone) {
-		(void)mknod(MFS_ANSWERS_AGENTS, S_IFREG | 0644, 0);
 		callers_init();
 		ops.wake_fd = closes_open_wake_fd();
 		r = dlink_start(&ops);

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks jobs that know their open files by device and inode numbers, with SQLite as the example.
 # everyday: moves, splits, pulls and restores keep SQLite's rows; where the numbers change, a lock holds the job
-# campaign: --renumber-files; drains; older sources and checkpoints; recovery
+# campaign: --renumber-files; drains; older checkpoints; recovery
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -318,12 +318,11 @@ older() {
 	trap no_fail_points EXIT
 	test_number node/notes-numbers 0 n1
 	start '--no-tether -n n1' "$connect; $create" "$finish"
-	refused "$reason" mosixctl migrate "$job" n2
 	save_and_kill
 	refused 'restore the job on the node where it was saved' mosix-run -n n2 --restore saved
 	assert_eq "$(here mosix-run -n n1 --restore saved 2>&1)" 7
 }
-try "the destination looks for databases if an older source has not" older
+try "a restore looks for databases if the checkpoint notes none" older
 
 is_recovered() { log_has n1 "Job $job is restored on n1"; }
 recovered() {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps jobs without a system call filter off other nodes than their home. Home does not send such
- * a job (daemon/home/saved/checkpoint_restore.c), unless an older mosixd has restored it and so
- * lost the fact that it was started with --home.
+ * a job (daemon/home/saved/checkpoint_restore.c), unless its checkpoint lacks
+ * the fact that it was started with --home.
  */
 #ifndef MOSIX_JOB_GUEST_MOVE_FILTER_CHECK_H
 #define MOSIX_JOB_GUEST_MOVE_FILTER_CHECK_H

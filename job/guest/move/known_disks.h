@@ -22,7 +22,7 @@ struct known_disks {
 void known_disks_find(const struct job_copy *c, struct known_disks *ret);
 /* @disks is empty for a move. */
 void known_disks_pack(const struct job_copy *c, const struct known_disks *disks, struct packer *p);
-/* Sets the aliases of a copy whose container is built. An older guest sends nothing. */
+/* Sets the aliases of a copy whose container is built. A checkpoint may have none. */
 void known_disks_unpack(struct job_copy *c, struct unpacker *u);
 
 #endif

@@ -110,7 +110,7 @@ static void collect_free(enum state_kind kind)
 	}
 }
 
-/* Grows a new file, or one from an older version with fewer kinds of records. */
+/* Grows a new file, or a stored one with fewer kinds of records. */
 static int resize(int fd, size_t size)
 {
 	struct stat st;

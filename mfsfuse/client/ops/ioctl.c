@@ -58,7 +58,7 @@ static uint32_t count_locked_files(void)
 
 static void answer_locks(fuse_req_t req, struct file *f)
 {
-	struct mfs_locks l = {.has_probe = 1};
+	struct mfs_locks l = {0};
 
 	pthread_mutex_lock(&f->peer->lock);
 	l.flock = (uint32_t)f->rec->flock;
@@ -92,8 +92,6 @@ static void done_uses(struct call *c, struct result *r)
 {
 	const uint32_t uses = r->err ? 0 : (uint32_t)r->h->a;
 
-	if (r->err == ENOSYS) /* an older server */
-		r->err = ENOTTY;
 	if (r->err || !c->req)
 		done_err(c, r);
 	else
@@ -174,8 +172,6 @@ static void done_offer(struct call *c, struct result *r)
 {
 	struct mfs_offer o = {0};
 
-	if (r->err == ENOSYS) /* an older server */
-		r->err = ENOTTY;
 	if (!r->err && r->in.len != sizeof(o.ticket))
 		r->err = EIO;
 	if (r->err || !c->req) {
@@ -272,8 +268,6 @@ static void join_locks(fuse_req_t req, const struct fuse_file_info *fi, const st
 
 static void done_witness(struct call *c, struct result *r)
 {
-	if (r->err == ENOSYS) /* an older server */
-		r->err = ENOTTY;
 	if (!r->err && r->in.len != sizeof(struct witness_request))
 		r->err = EIO;
 	if (r->err || !c->req)
