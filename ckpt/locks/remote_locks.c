@@ -140,7 +140,7 @@ static int report_file_locks(const struct lock_visitor *e, int fd, int copy,
 	for (uint32_t i = 0; r == 0 && i < l->count; i++) {
 		const struct mfs_record_lock *k = &l->list[i];
 
-		if (is_ofd(copy, l, i))
+		if (is_ofd(copy, i))
 			r = report_lock(e, fd, LOCK_KIND_OFD, k);
 		else if (k->pid == (uint32_t)e->pid)
 			r = report_lock(e, fd, LOCK_KIND_POSIX, k);
