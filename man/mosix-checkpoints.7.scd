@@ -73,8 +73,10 @@ the wait with *mosixctl kill -KILL* before you restore the job by hand. If child
 than home's, and the nodes that have it lack room for some of them, the recovery gives up after three
 tries; the checkpoint stays.
 
-The job needs the *mosix-init* with which it started. An upgrade keeps that program as
-_/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. If it is missing, root can copy it from another node.
+A checkpoint holds the *mosix-init* with which the job started, so it outlives an upgrade or a new
+system disk. If an old checkpoint lacks that program, the restore uses
+_/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. The package keeps this copy at an upgrade; if it is
+missing, root can copy it from another node.
 
 # FILES OF THE JOB
 

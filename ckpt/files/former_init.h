@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Lets a checkpoint outlive an upgrade. Each job has mosix-init as its process 1, which runs as
- * root, so a checkpoint does not keep it like the user's programs. An upgrade therefore keeps a
- * copy of the mosix-init that it replaces, as mosix-init.BUILD-ID.SIZE (debian/mosix.preinst), and
- * a restore runs that copy. The size counts because strip(1) keeps the build ID.
+ * Gives a restored job the mosix-init with which it started. That is its process 1 and runs as
+ * root, so the user must never be able to change it.
+ *
+ * A checkpoint holds its bytes among the kept files, in authenticated records. If the installed
+ * file differs, the job gets them as a deleted file, which former_init_protect() gives to root.
+ *
+ * Checkpoints of releases up to 0.9.1 lack the bytes. For them, an upgrade keeps the mosix-init
+ * that it replaces as mosix-init.BUILD-ID.SIZE (debian/mosix.preinst). The size counts because
+ * strip(1) keeps the build ID.
  */
 #ifndef MOSIX_CKPT_FILES_FORMER_INIT_H
 #define MOSIX_CKPT_FILES_FORMER_INIT_H
@@ -20,7 +25,7 @@ int former_init_use(int images, const struct job_tree *tree);
 /* True if the path @name in the job is that of such a copy. */
 bool is_former_init(const char *name);
 /*
- * If mosix-init was deleted before the dump, criu has made a copy as @user, in the job's own tmpfs
+ * If the job gets mosix-init as a deleted file, criu has made that as @user, in the job's own tmpfs
  * @shm (ckpt/criu/ghost_files.h). This gives the copy to root; call it before the job runs. Returns
  * 0, -EPERM if the user might still change it, or another negative errno.
  */

@@ -293,7 +293,7 @@ static int check_creation(const struct kept_restore *restore, const Kept__File *
 
 static bool can_use_copy(const Kept__File *f)
 {
-	return f->has_sums && f->uses & KEPT_READS && !(f->uses & KEPT_WRITES);
+	return kept_has_contents(f) && f->uses & KEPT_READS && !(f->uses & KEPT_WRITES);
 }
 
 /* Not even a job of root undoes an upgrade. */
@@ -441,10 +441,8 @@ static enum kept_action choose_action(const struct kept_restore *restore, Kept__
 		return KEPT_SKIP;
 	if (f->state == KEPT_SAME || f->state == KEPT_GROWN)
 		return KEPT_USE;
-	/* A copy would be the user's. See ckpt/files/former_init.h instead. */
-	if (f->uses & KEPT_INIT)
-		return KEPT_SKIP;
-	if (restore->only_copies || f->uses & KEPT_OF_NODE)
+	/* The user must never get mosix-init as a named file; see ckpt/files/former_init.h. */
+	if (restore->only_copies || f->uses & (KEPT_OF_NODE | KEPT_INIT))
 		return can_use_copy(f) ? KEPT_COPY : KEPT_SKIP;
 	if (f->state == KEPT_GONE)
 		return action_for_gone(restore, f, remark);
@@ -468,7 +466,7 @@ static int plan_file(const struct kept_restore *restore, int root, Kept__File *f
 		f->action = choose_action(restore, f, &now, &remark);
 	}
 	f->new_inode = file_inode(now.st_ino);
-	if (f->action == KEPT_COPY)
+	if (f->action == KEPT_COPY && !(f->uses & KEPT_INIT))
 		err_set(&remark, 0, "%s %s, so the job uses its copy from the checkpoint", f->path,
 			f->state == KEPT_GONE ? "is gone" : "has changed");
 	for (Kept__File *dir = f; f->action == KEPT_PUT_BACK && dir && dir->state == KEPT_GONE;

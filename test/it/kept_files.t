@@ -275,6 +275,29 @@ deleted_init() { # [--spread]
 }
 try "the copy of a deleted mosix-init belongs to root" deleted_init
 
+# The job maps mosix-far.so, and has mosix-init open.
+start_with_ours() {
+	writable_init
+	shell="env LD_PRELOAD=${init%/*}/mosix-far.so sh" start "exec 3<$init" 'chmod u+w /proc/self/fd/3 || echo refused >result' "$@"
+}
+install_others() { as_root sh -ec "cd ${init%/*}"'; for f in mosix-init mosix-far.so; do cp -p $f new; echo >>new; mv new $f; done'; }
+runs_own_init() { # NODE
+	assert_eq "$(init_file "$1")" "root 555 0"
+	run_out
+	has result refused
+}
+other_init() { # TO OPTION...
+	start_with_ours --keep-files 0 "${@:2}"
+	save
+	kill_job
+	install_others
+	here mosixctl checkpoint --verify saved
+	restore saved --on "$1"
+	said 'mosix-far.so has changed, so the job uses its copy from the checkpoint$'
+	runs_own_init "$1"
+}
+try "a checkpoint holds mosix-init and mosix-far.so whatever its limit; the user cannot change the copy" other_init n2 -n n1
+
 full_disk() {
 	local before
 	new_directory
@@ -496,20 +519,31 @@ child_tmpdir() {
 }
 try "a child's TMPDIR is temporary although its parent works there" child_tmpdir
 
-other_init() {
+try "a series that another node has made holds mosix-init" other_init n1 -n n2 --checkpoint-every 1h --checkpoint-file saved
+try "so does the checkpoint of a family" other_init n1 --spread
+
+parked_init() {
+	start_with_ours -n n2
+	wait_for 60 here mosixctl park "$job"
+	install_others
+	wait_for 20 here mosixctl migrate "$job" n1
+	runs_own_init n1
+}
+try "so does the image of a parked job" parked_init
+
+# The job's own tmpfs already has the name that criu gives to the copy.
+planted_init() {
+	local copy=/dev/shm/.deleted$init
 	writable_init
-	start "exec 3<$init" :
+	start "exec 3<$init; mkdir -p ${copy%/*}; cp /usr/bin/true $copy" : --own-shm
 	save
 	kill_job
-	as_root sh -c "mv $init $init-old && cp -p $init-old $init && echo >>$init"
-	refused mosix-init saved
-	refused mosix-init saved --roll-back -n n2
-	as_root cp $init-old $init
+	install_others
 	restore saved
-	assert_eq "$(init_file n1)" "root 755 1"
+	assert_eq "$(init_file n1)" "root 555 0"
 	run_out
 }
-try "no kept copy stands in for mosix-init" other_init
+try "a file of the job does not stand in for mosix-init" planted_init
 try "a family's copy of a deleted mosix-init belongs to root too" deleted_init --spread
 
 original_runs() {
