@@ -10,16 +10,19 @@ _/etc/mosix/mosixd.conf_
 
 # DESCRIPTION
 
-The file consists of section names in brackets and lines of the form _key_ = _value_. A *#* or *;*
-starts a comment at the beginning of a line or after a blank, except inside a quoted value. Section
-names, keys and words such as *yes* are case-insensitive. *true*, *on* and *1* also mean *yes*, and
-*false*, *off* and *0* mean *no*. Unknown sections and keys are errors. The file is optional, and
-may have up to 1 MiB.
+The file is optional. It consists of section names in brackets and lines of the form _key_ = _value_:
 
-Sizes, times and rates may have a unit: _512M_, _16G_ or _1.5 GiB_ (all powers of 1024); _500ms_,
-_90s_, _2m_, _1h30m_ or _1d_; _100M_ or _1 Gbit/s_; _50%_. A number without one is in the unit that is
-given below, and each value must come to a whole number of that unit. _16.000M_ is refused, because
-it could be sixteen or sixteen thousand.
+```
+[guests]
+max = 20        # a comment; ";" starts one too
+owner_first = yes
+```
+
+Case does not matter in names or in words such as *yes*. You can also write *true*, *on* or *1* for *yes*, and
+*false*, *off* or *0* for *no*. Unknown sections and keys are errors.
+
+Sizes, times and rates may have a unit: _512M_ or _1.5 GiB_ (all powers of 1024); _500ms_, _1h30m_ or _1d_;
+_100M_ or _1 Gbit/s_; _50%_. A plain number is in the unit that is given below.
 
 After a change, run *mosixctl config check* and *systemctl reload mosixd*. After an error the old
 settings stay, and *systemctl status mosixd* shows the line.
@@ -49,9 +52,7 @@ settings stay, and *systemctl status mosixd* shows the line.
 	*number* from above, or with a free number that the seeds find. The first node of such a
 	cluster lists itself as a seed. A seed without _PORT_ has this node's *port*. Default: none.
 
-	Such a node uses the address from which it reaches the first seed. If that address
-	changes before the node has had a link, as it may during a boot, systemd restarts mosixd.
-	A mosixd that was started in another way keeps running, and asks for the restart in its log.
+	Such a node uses the address from which it reaches the first seed.
 
 *mesh* = _N_
 	In a cluster of up to _N_ nodes, every node keeps a link to every other. In a larger
@@ -59,12 +60,10 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 *same_trees* = _DIRECTORY_ ...
 	Up to 8 directories, separated by spaces or commas, that hold the same files on all nodes.
-	A typical value is _/usr_, if all nodes have the same packages. Jobs of this home read
-	these directories on the node where they run, which saves many programs most of their
-	network requests. MOSIX does not check that the contents are the same: a job sees, and may
-	change, the files of the node that it is on. To a job, each of these directories looks like
-	a separate mounted file system. A directory is ignored if it does not exist or if its path
-	contains a symbolic link; the log and *mosixctl config check* then say so. Default: none.
+	Jobs of this home read them on the node where they run, which spares home's link. *MOSIX does not check
+	that the contents are the same*: a job sees, and may change, the files of the node that it is on. To a
+	job, each directory looks like a separate file system. Its path must contain no symbolic link.
+	Default: none.
 
 	*mosix-exports*(5) says what happens if the other node restricts such a directory.
 
@@ -92,30 +91,27 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 # [USERS]
 
-The first two settings say who may have jobs on this node. They apply when a job starts, resumes or
-is recovered, at its home and on its node, and when it moves to a node other than its home. Root is
-always admitted, and an account that has expired never is. A user needs no account on other nodes
-than home. Running jobs go on; *mosixctl end-user* ends them.
+*strict* and *allow* say who may start jobs on this node, or move them here. Root is always admitted, and an
+expired account never is. A user needs an account only at home.
 
-A job that waits, is parked or has been lost stays so while its home refuses its user. A detached job
-of the queue or an *--on-end* command starts without the groups that its user has lost meanwhile. A change
-in /etc/passwd, /etc/shadow or /etc/group applies at once, and any other within a minute or at a
+If a user is no longer admitted, running jobs go on and can come home; *mosixctl end-user* ends them. Waiting,
+parked and lost jobs do not start. A detached job of the queue or an *--on-end* command starts without the groups
+that its user has lost meanwhile.
+
+A change in /etc/passwd, /etc/shadow or /etc/group applies at once, and any other within a minute or at a
 reload. While the user database does not answer, its last answer applies.
 
 *strict* = *yes* | *no*
 	A new installation has *yes* in its file. Default: *no*. With *yes*:
 
 	- A user needs an account at home, and must pass the *account* rules in /etc/pam.d/mosix on
-	  each node that knows the user. A password that is due does not matter and skips no rule,
-	  and *pam_faillock* keeps its count. With Active Directory, SSSD admits those whom it
-	  admits to *sshd*, unless sssd.conf has a line such as *ad_gpo_map_batch = +mosix*.
-	  FreeIPA without the rule *allow_all* must allow the HBAC service *mosix*.
-	- A job gets no group of its caller that the database lists without the user. A parked or
-	  lost job waits while it has such a group.
+	  each node that knows the user. A password that is due does not matter. For Active Directory and
+	  FreeIPA, see _doc/manual/nfs-and-ldap.md_.
+	- A job does not get a group from which its user has been removed. A parked or lost job that has
+	  such a group waits.
 	- A caller in a sandbox is refused, root too, because its job would be free of the sandbox.
-	  Such a caller has namespaces, a root directory, a system call filter, an AppArmor or
-	  SELinux profile or the flag no_new_privs that mosixd does not have. So has root without all
-	  capabilities. A service that starts jobs must do without these.
+	  So a service that starts jobs must have no namespaces, root directory, system call filter,
+	  AppArmor or SELinux profile or no_new_privs beyond those of mosixd. Root needs all capabilities.
 	- A user cannot undo root's *freeze* or *park*, move such a job, or raise a *priority* that root has set.
 
 *allow* = _USER_, *@*_GROUP_, ...
@@ -124,16 +120,14 @@ reload. While the user database does not answer, its last answer applies.
 	account on this node. An empty list admits only root. Default: everybody.
 
 The other settings limit the combined resource use of each user's jobs on this node, whatever their
-home. Root is exempt. The limits cover the jobs that start or arrive here while at least one limit
-is set, and changed values apply to those jobs immediately after a reload. The limits need the
-*memory*, *pids* and *cpu* controllers of control groups v2. While a limit cannot be set, the node
-refuses users' jobs, and a reload fails if running jobs would lack it.
+home. Root is exempt. A changed limit applies at a reload, but not to jobs that came while no limit was set.
+The limits need the *memory*, *pids* and *cpu* controllers of control groups v2; without them, the node
+refuses users' jobs.
 
 *memory* = _MIB_
 	Beyond this much memory, the kernel's OOM killer ends processes. Jobs under this limit get
-	no swap. A user keeps the swap until all of that user's jobs have left the node, if they
-	were in the swap when you set the limit, or began before the upgrade to 0.8.0. Default: 0
-	(no limit).
+	no swap. If a user's jobs are in the swap when you set the limit, they keep it until all of them
+	have left the node. Default: 0 (no limit).
 
 *processes* = _N_
 	The maximum number of processes and threads. Each job's *mosix-init* and *mosix-parent*
@@ -145,11 +139,10 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 # [QUEUE]
 
 *binding* = *yes* | *no*
-	With *yes*, a job of the queue gets at most the CPU time of its *--cpus* on this node, which
-	are 1 unless it says otherwise. If it has declared *--memory*, it gets no more than that and no
-	swap; beyond it, the kernel ends a process, and the job's user is told. A reload applies the
-	setting to running jobs. It needs the *cpu* and *memory* controllers of control groups v2;
-	without them the node logs an error, and runs its jobs unbound. Default: *no*.
+	With *yes*, a job of the queue gets at most the CPU time of its *--cpus* on this node. If it has
+	declared *--memory*, it gets no more than that and no swap; beyond it, the kernel ends a process. A
+	reload applies this to running jobs. It needs the *cpu* and *memory* controllers of control groups v2.
+	Default: *no*.
 
 	A job that is already larger than its *--memory* when it arrives, or at such a reload, gets
 	only the limit on CPU time. So does a job with *--spread*, and the processes that leave it get
@@ -187,10 +180,9 @@ refuses users' jobs, and a reload fails if running jobs would lack it.
 
 *any_cpu* = *yes* | *no*
 	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
-	*--on all*. Use it if all programs are built for the least CPU of the cluster. Unlike that
-	option, the setting also lets balancing move a job to a CPU with more registers.
-	MOSIX cannot bring the job home from such a CPU. *mosix*(7) gives the reason in its
-	sections "What the destination needs" and "Where a job starts". Default: *no*.
+	*--on all*. Use it if all programs are built for the least CPU of the cluster. Balancing may then also move a
+	job to a CPU with more registers, from which it cannot come home. See "What the destination needs" in
+	*mosix*(7). Default: *no*.
 
 # [MOVES]
 
@@ -331,16 +323,6 @@ same name at that moment, or renames a file that the job removes. A full disk ra
 because the job waits for home when less than 256 MiB is free.
 
 The job's node also caches the directories that only it has changed in the last two seconds.
-
-# EXAMPLE
-
-```
-[guests]
-max = 20
-
-[log]
-level = warning
-```
 
 # SEE ALSO
 
