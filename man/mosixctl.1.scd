@@ -13,10 +13,18 @@ mosixctl - inspect and control the jobs and nodes of a MOSIX cluster
 *mosixctl* asks the daemon of this node (*mosixd*(8)), which contacts other nodes as needed. Users
 see and control their own jobs, and root all jobs.
 
+```
+mosixctl ps                 # my jobs
+mosixctl explain 1.17       # why does it wait, or stay?
+mosixctl logs -f 1.17       # its output
+mosixctl kill 1.17
+mosixctl nodes              # the load of the cluster
+mosixctl drain n3 && ssh n3 reboot
+```
+
 _JOB_ is a job's number, such as *1.17*, and works on any node. *1.17_5* is the task with index 5
-of that array. _PID_ is a process on this node: the
-job's *mosix-run*(1) or, if the job runs here, any of its processes. _NODE_ is a number, name or
-address.
+of that array. _PID_ is a process on this node: the job's *mosix-run*(1) or, if the job runs here, any of its
+processes. _NODE_ is a number, name or address.
 
 Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. They then act on
 your jobs of this home that match all these options when the command begins. If none matches, they
@@ -26,6 +34,8 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 
 *help* [_COMMAND_]
 	List the commands, or explain _COMMAND_.
+
+## Looking at the cluster
 
 *status* [*-j*]
 	Show this node's daemon, kernel, load, memory and number of jobs.
@@ -44,53 +54,44 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 	column appears on a terminal or with *-l*; otherwise NOTES names each version that differs
 	from this node's.
 
-	If a node has GPUs, the column GPUS appears in the same way, and says how many are free. The
-	models follow the table.
+	GPUS says how many cards are free. NOTES lists the node's restrictions, such as "draining" or "full"
+	(it has its maximum number of guests), and says why it is not linked or takes no jobs.
 
-	NOTES lists the node's restrictions: "no guests", "full" (it has its maximum number of
-	guests), "draining", "no moves", "owner busy", "memory low" and "no balancing". It also
-	explains why the node is not linked, or why jobs cannot move there.
-
-	If the CPUs differ, a list of their kinds follows on a terminal or with *-l*. Jobs can move
-	freely among the nodes of one kind, and the list says to which other kinds they can move. It
-	leaves out a kind if this node has had no link to any of its nodes.
-
-	On a narrow terminal, *nodes*, *ps* and *top* omit the less important columns. They never
-	omit columns selected with *-o*, nor VERSION while the nodes' versions differ.
+	If the CPUs differ, a list of their kinds follows, and says between which of them jobs can move. Scripts
+	get that list and the column GPUS only with *-l*. On a narrow terminal, *nodes*, *ps* and *top* omit the
+	less important columns.
 
 *usage* [*-j*] [*--by* _KEYS_] [*--since* _TIME_] [*--until* _TIME_]
 	Sum the number, CPU time and memory time of your ended jobs in the whole cluster; root sees
 	all users. Memory time is a job's size times its duration: 2 GiB for three hours are
-	6 GiB h. Each home answers for its own jobs. If one does not, *usage* names it and exits
-	with status 1. If jobs have held GPUs, the column GPU sums that time for each card.
+	6 GiB h. GPU sums the time for each card. If a home does not answer, *usage* names it
+	and exits with status 1.
 
-	A job counts in the hour in which it ends, in the time zone of its home. Each node gets
-	what the job has used there, and the last one counts the job. A family is one job, and so
-	are all tries of a job. A lost job counts up to its last report.
+	A job counts in the hour in which it ends, in the time zone of its home. A family is one job, and so
+	are all tries of a job. A lost job counts up to its last report. Each node gets what was used there; the
+	node *-* stands for none or an unknown one.
 
-	A home keeps about 50,000 sums. Beyond that, it joins the old hours of the users with the
-	most sums into days, then into months, and then into the period *earlier*. It warns if
-	*--since* or *--until* cuts through such a sum. Node *-* stands for jobs that ended on no
-	node, and for sums that have lost theirs.
+	A home keeps about 50,000 sums. Beyond that, it joins old hours into days, months, and at last the
+	period *earlier*.
 
 *usage* [*-j*] *--now*
-	Show every user how many jobs, CPUs, GPUs and memory each user holds on each node. A job of
+	Show how many jobs, CPUs, GPUs and memory each user holds on each node. Everybody sees all users. A job of
 	the queue holds the CPUs that it has asked for, and any other job those that it keeps busy. A job
 	holds the memory that it has declared or that it uses, whichever is more.
 
 *nproc* [*-j*]
 	Print how many tasks at a time keep the cluster busy, for *make -j* or *xargs -P* under
-	*mosix-run --spread*. That is two for each usable CPU, and at most 1024. A part of a CPU
-	counts as one. Nodes that are down or draining do not count, nor do other nodes that take no
-	guests. If the daemon does not answer, *nproc* fails but still prints 1, because *make -j*
-	without a number has no limit.
+	*mosix-run --spread*. That is two for each usable CPU, and at most 1024. Nodes that are down,
+	draining or closed to guests from here do not count. If the daemon does not answer, *nproc* fails but
+	still prints 1, because *make -j* without a number has no limit.
 
 *ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_] [_PID_|_JOB_...]
 	List the jobs whose home is this node and the jobs that run on it. Only their home lists
-	waiting and parked jobs, which have no node; the waiting ones come last. With arguments,
-	list only those jobs, and fail if one is missing. An array, or a job with *--nodes*, is one row
-	that sums its running tasks or parts; they get their own rows with *--tree*, or if you name it.
-	*-o* selects from these fields:
+	waiting and parked jobs. With arguments, list only those jobs, and fail if one is missing.
+
+	An array, a job with *--nodes* or a family (*mosix-spread*(7)) is one row that sums its members;
+	*--tree* lists them. Other nodes than its home list a family's children as separate jobs. *-o* selects
+	from these fields:
 
 |[ *job*, *name*, *user*, *command*, *state*
 :< number, name, owner, command line, state
@@ -126,21 +127,11 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 |  *saved*, *unsaved*
 :  with *--checkpoint-every*: when the job was last saved; why the last try has failed
 
-	Only the job's home knows *address*, *ports* and *weight*. Without *-o*, *ps* adds the first
-	two if a listed job has them.
+	Only the job's home knows *address*, *ports* and *weight*. The CPU time of ended children counts for
+	their parent. Inside a family, *ps* always lists its children, with the process IDs that they have there.
 
-	For a job with its own network, *net* and *netrate* count all packets that enter or leave
-	the job, with their headers. For other jobs they count only TCP connections, because Linux
-	has no such counters for UDP, and they may miss a connection that opens and closes within a
-	second. Traffic through /mfs is not included.
-
-	A family (*mosix-spread*(7)) has one row, which sums the CPU use, memory, processes and
-	traffic of its jobs on all nodes. With *-t*, each job has its own row and figures, but the
-	CPU time of ended children always counts for the parent. Only its home knows a family: other
-	nodes list its children as separate jobs.
-
-	Inside a family, *ps* always lists that family's children. It shows the process IDs that
-	the family sees, and none for the other jobs of this home.
+	For a job with its own network, *net* and *netrate* count all packets. For other jobs they count only
+	TCP connections, and may miss those that last less than a second. They never include /mfs.
 
 *top* [*-atA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
 	Show the jobs and fields of *ps* on a full screen, with the highest CPU use first, and
@@ -172,6 +163,8 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 	pull (the job needs its home), spread, park, resume, recover or unknown. A home keeps the
 	last 64 moves of each job. It keeps those of 2,000 ended jobs, until *mosixd* restarts.
 
+## Controlling jobs
+
 *migrate* [*-jq*] [*--mode* *live*|*stop*] [*--trace*] _PID_|_JOB_ _NODE_|*home*
 	Move a job, and print its downtime, the duration of the move and the amount of data sent. A
 	terminal also shows the progress. Ctrl-C cancels the move unless the job is already frozen;
@@ -194,9 +187,6 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 
 *logs* [*-fj*] _PID_|_JOB_
 	Print the output file of a detached job, also for a week after its end, and on any node.
-	The command reads the file with the rights of the job's user, and refuses a path through
-	_/proc_, such as _/dev/stdout_. *--json* prints _file_, its last 64 KiB
-	as _text_, and _skipped_bytes_.
 
 *wait* [*-jq*] _PID_|_JOB_...
 	Wait for the jobs to end, even across a restart of *mosixd*. Exit with 0 if all have succeeded,
@@ -209,10 +199,8 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 	name of its own. If no job has the name, the status is 127. The other options choose only jobs
 	that have not ended.
 
-	*wait* also prints the _notices_ of a detached job: the warnings that *mosix-run*(1) would
-	have printed had it stayed, for the job or for its children. *explain* lists them too, and
-	*ps --ended* adds them to the command, after a *#*. They do not change the status. A job
-	keeps its first eight and its last eight.
+	*wait* also prints the _notices_ of a detached job: the warnings that *mosix-run*(1) would have
+	printed. *explain* and *ps --ended* show them too. A job keeps its first eight and its last eight.
 
 *kill* [*-*_SIGNAL_] _PID_|_JOB_...
 	Send a signal to the job's first process. _SIGNAL_ is a number or a name, and defaults to
@@ -225,17 +213,10 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 
 *explain* [*-j*] _PID_|_JOB_
 	Report whether the job can move now and, if not, what prevents it; the exit status is then
-	1. Then show what balancing would do with the job now, and its earlier decisions. JSON below
-	explains their figures. Also name the nodes that the job, or the workers of a parent job,
-	cannot use because of their CPUs.
+	1. Then show what balancing would do with the job, and what it has decided before.
 
-	For a waiting or parked job, report what it waits for and who is ahead of it.
-	For a detached job that has ended, report how; the exit status is 1. The notices of a
-	detached job come last (see *wait*).
-
-	For a parent job, *explain* counts the children, and for a child it names the parent. It
-	advises *--spread* if several processes of another job wait for a CPU while other nodes have
-	one free, unless the job has its own network, was restored, or must stay on its node.
+	For a waiting or parked job, report what it waits for and who is ahead of it. For a detached job that
+	has ended, report how, and exit with 1. For a family, count the processes that could not leave.
 
 *lock*, *unlock* [*-j*] _PID_|_JOB_...
 	Keep jobs on their node, even against *migrate*, or let them move again.
@@ -254,6 +235,8 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 
 *bring* [*-jqaW*] [_NODE_]
 	Move your jobs whose home is _NODE_ back to that node.
+
+## Monitoring
 
 *mfs* [*-j*]
 	Show this node's mounts of the cluster file system, the share of operations that did not
@@ -289,9 +272,8 @@ Only root can use *init*, *join*, *leave*, *check* and *invite*.
 	_mosix.map.old_. In _mosixd.conf_, it disables _seeds_, and also the port and _grace_ if
 	*join* wrote them.
 
-	The command fails, and the machine remains a node, if jobs started here still run or wait,
-	if jobs of other nodes cannot leave, or if files below /mfs are in use. No job can leave
-	while *mosixd* is not running, so start it first.
+	The command fails while jobs of this home run or wait, guests cannot leave, or files below /mfs are in
+	use. Guests can leave only while *mosixd* runs.
 
 	Whoever was root on this machine may have a copy of the key; *mosixd*(8) says how to change
 	it.
@@ -332,15 +314,12 @@ restart of the daemon.
 
 *drain* [*-jqW*] [_NODE_]
 	Move all jobs off the node, including those started there, and accept no jobs until
-	*undrain*. The command waits until all jobs have left; an interrupt ends only the wait. A
-	job that no node can take now is listed on standard error with the obstacle on each node,
-	and leaves as soon as it can.
+	*undrain*. The command waits until all jobs have left, and lists those that cannot go yet. An interrupt
+	ends only the wait.
 
-	The exit status is 1 if all remaining jobs are held, which means that they are locked, are
-	bound to the node, or have failed to move three times. It is also 1 if switching the node
-	off would end jobs because their *mosix-run* runs there. The node's detached jobs would wait
-	for it to return. The jobs in its queue go on starting on other nodes, but not while it is
-	down; *drain* says how many there are.
+	The exit status is 1 if only _held_ jobs remain: those that are locked, are bound to the node, or have
+	failed to move three times. It is also 1 if switching the node off would end jobs whose *mosix-run* runs
+	there. The node's detached jobs and its queue would wait for it to return.
 
 *undrain* [*-jq*] [_NODE_]
 	End a drain.
@@ -515,7 +494,11 @@ COMMANDS gives further statuses, especially for *wait*.
 
 Fields keep their names and meanings, but new fields may be added. Job numbers are strings such as
 "1.17". Sizes are in bytes, and loads in hundredths. Points in time are in seconds since 1970,
-unless their name gives another unit.
+unless their name gives another unit. This lists the jobs that are away:
+
+```
+mosixctl ps --json | jq -r '.jobs[] | select(.node != .home) | .job'
+```
 
 A command that fails prints one object with the fields _error_ (the message that it also prints on
 standard error) and _exit_status_.
@@ -555,6 +538,8 @@ either null or a node object as printed by *nodes*.
    _step_ms_, the oldest first
 
 *web* prints _url_ and _port_.
+
+*logs* prints _file_, its last 64 KiB as _text_, and _skipped_bytes_.
 
 *moves* prints _missing_ as *ps --cluster* does, and an array _moves_, the oldest first. Its objects
 have _job_, _name_, _uid_, _user_, _at_ms_ (since 1970), _from_ and _to_ (0 for a job on disk),
@@ -740,14 +725,6 @@ node is identified by its address) and _port_.
 
 *MOSIX_CONTROL*
 	The path of the daemon's socket. The default is _/run/mosix/control.sock_.
-
-# EXAMPLES
-
-```
-mosixctl migrate $! home
-mosixctl drain n3 && ssh n3 reboot
-mosixctl ps --json | jq -r '.jobs[] | select(.node != .home) | .job'
-```
 
 # SEE ALSO
 
