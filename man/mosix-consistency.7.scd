@@ -75,9 +75,10 @@ Three kinds of write can fail after they have returned:
 - A network file system of the server may find a full disk only at *close*(2), which reports that.
 - Stores to a mapping fail when their pages are written back. *msync*(2) reports that.
 
-You get a warning that names the file. Until the job has been told of the error, it does not move, and
-*mosix-run* ends with 125 instead of 0. After a failed store to a mapping, that lasts for good. A job with
-*--nodes* also ends with 125 if one of its nodes dies before it has confirmed its writes.
+You get a warning that names the file. The job does not move, and *mosix-run* ends with 125 instead of 0,
+until a *write*(2) or *fsync*(2) has reported the error. On a network file system, *close*(2) counts too.
+After a failed store to a mapping, no call does. A job with *--nodes* also ends with 125 if one of its nodes
+dies before it has confirmed its writes.
 
 # LOCKS
 
