@@ -28,6 +28,16 @@ configure_file(
   install: true,
   install_dir: get_option('prefix') / get_option('sysconfdir') / 'pam.d',
 )
+install_data('mosix-upgrade', install_dir: libexecdir, install_mode: 'rwxr-xr-x')
+# The next package compares its own number with this one (debian/mosix.preinst).
+custom_target('protocol',
+  input: '../common/protocol.h',
+  output: 'protocol',
+  command: ['sed', '-n', 's/^#define MOSIX_PROTOCOL //p', '@INPUT@'],
+  capture: true,
+  install: true,
+  install_dir: libexecdir,
+)
 install_data('mosix.map.example',
   install_dir: get_option('prefix') / get_option('datadir') / 'doc' / 'mosix')
 

@@ -44,9 +44,11 @@ BuildRequires:  fuse3-devel
 Recommends:     criu
 Requires:       findutils
 Requires:       fuse3
+Requires:       gawk
 Requires:       systemd >= 252
 Requires:       tar
-Requires(pre):  coreutils sed
+Requires:       util-linux
+Requires(pre):  coreutils findutils grep sed systemd util-linux
 Requires(post): coreutils sed systemd
 Requires(preun): coreutils sed systemd util-linux
 Requires(postun): coreutils grep systemd

@@ -351,6 +351,18 @@ restart of the daemon.
 	jobs. The exit status is 1 if jobs may be left, as on a node that is down; repeat the command
 	when it is back.
 
+*upgrade* [*-jqW*]
+	Prepare the whole cluster for a release with another protocol (see _doc/manual/setup.md_).
+	The command drains all nodes and parks the detached jobs. It names the other jobs, and waits
+	for their end; an interrupt ends only the wait. If a waiting or parked job is not detached,
+	the drain begins only after that job has started. The exit status is 1 if a node does not
+	answer, or with *-W* if jobs are left.
+
+*upgrade end* [*-jq*]
+	Let all jobs go on, after the upgrade or instead of it. Run it on the node where you ran
+	*upgrade*. Nodes that were drained before stay so, and frozen jobs stay parked until
+	*continue*. If a node does not answer, the exit status is 1; repeat the command later.
+
 # OPTIONS
 
 COMMANDS shows which command takes which option.
@@ -684,6 +696,9 @@ _job_ (as given on the command line), _ok_ and _text_ (the reason for a failure)
 
 *end-user* prints _jobs_ (how many it has killed) and an array _missing_ of the nodes where some may
 be left, with _node_, _name_ and _text_.
+
+*upgrade* prints _ready_, the numbers of _parked_ and _waiting_ jobs, the array _missing_ with the
+numbers of the nodes that did not answer, and the array _left_ with _job_ and _text_ (the reason).
 
 *drain*, *bring* and the other node commands print _node_ (null for this node) and _text_. Commands
 that move jobs add:

@@ -70,14 +70,18 @@ key also loses access to the files of the other nodes.
 
 # UPGRADES
 
-When the daemon starts or reloads, it replaces *mosix-mfsd*(8), *mosix-mfs*(8) and *mosix-relay*(8)
-if their programs or libraries have changed. Open files, locks, mounts and the connections of jobs
-survive that. If a replacement would harm a job, the daemon logs the reason and tries again at least
-every 30 seconds. The daemon itself gets new code only from a restart, and the *mosix-guest*(8) of a
-job only from a move. *mosixctl check* names all that still run old code.
+Each release has a protocol number, and programs with different numbers refuse each other. Before you
+install a release with another number, run *mosixctl upgrade*. Its package then stops the daemon and
+all helpers, and starts the new ones. _doc/manual/setup.md_ has the steps.
 
-The daemon notices by itself when *criu*(8) is installed, replaced or removed. If the version has
-changed, it reconnects to the other nodes.
+A release with the same number is installed under running jobs. When the daemon starts or reloads,
+it replaces *mosix-mfsd*(8), *mosix-mfs*(8) and *mosix-relay*(8) if their programs or libraries have
+changed. Open files, locks, mounts and the connections of jobs survive that. If a replacement would
+harm a job, the daemon logs the reason and tries again at least every 30 seconds.
+
+The daemon itself gets new code only from a restart, and the *mosix-guest*(8) of a job only from a
+move. *mosixctl check* names all that still run old code. The daemon notices by itself when
+*criu*(8) is installed, replaced or removed.
 
 # NODES THAT CANNOT BE REACHED
 
@@ -188,6 +192,9 @@ _/var/lib/mosix/speed_
 
 _/var/lib/mosix/controls_
 	The settings made by *mosixctl drain*, *block*, *stay* and *balance off*, one word per line.
+
+_/var/lib/mosix/upgrade_
+	The nodes that *mosixctl upgrade* has drained from here, until *mosixctl upgrade end*.
 
 _/var/lib/mosix/node_
 	The identity of this machine, and the node number that it uses without a map.

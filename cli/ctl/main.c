@@ -161,6 +161,11 @@ static const struct subcommand subcommands[] = {
 	 "they are over. Their --on-end commands do not run. The exit status is 1 if a\n"
 	 "node did not answer.",
 	 "usermod -e 1 alice && mosixctl end-user alice"},
+	{"upgrade", ctl_upgrade, "jqW", "[end]", "prepare all nodes for a new release",
+	 "Prepares the cluster for a release with another protocol: holds the queues,\n"
+	 "refuses new jobs, parks the detached jobs, and waits for the end of the others.\n"
+	 "'upgrade end' on the same node lets all go on, with or without the new release.",
+	 "mosixctl upgrade\nmosixctl upgrade end"},
 
 	GROUP("Set up"),
 	{"init", ctl_init, "jq1", "", "make this machine the first node",

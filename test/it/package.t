@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks the Debian package: apt and dpkg install, upgrade and remove it on nodes where jobs run and /mfs is in use.
 # everyday: the Debian package is installed, upgraded under jobs and mounts, removed and purged; /mfs after a boot
-# campaign: a working cluster is upgraded from each old release: versions rise, helpers are replaced, checkpoints restore
+# campaign: a cluster of another protocol with running, waiting, parked and saved jobs is upgraded by the manual's steps
 # time limit: 1800 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -50,10 +50,10 @@ meson_install_keeps_files() {
 }
 try "meson install keeps what is in /etc/mosix" meson_install_keeps_files
 
-# newer: creates the same package with a higher version, on both nodes
+# newer [SUFFIX]: creates the same package with a higher version, on both nodes
 newer() {
-	lab sh n1 sh -ec 'cd /root && dpkg-deb -R mosix.deb new && sed -i "s/^Version: .*/&+next/" new/DEBIAN/control &&
-		dpkg-deb -Znone -b new new.deb >&2 && rm -r new && cat new.deb' | lab push n2 - /root/new.deb
+	lab sh n1 sh -ec 'cd /root && dpkg-deb -R mosix.deb new && sed -i "s/^Version: .*/&+next$0/" new/DEBIAN/control &&
+		dpkg-deb -Znone -b new new.deb >&2 && rm -r new && cat new.deb' "${1:-}" | lab push n2 - /root/new.deb
 }
 
 apt() { # NODE APT-ARGUMENT...
@@ -218,6 +218,158 @@ upgraded() {
 	done
 }
 
+# ---------------------------------------------------------------- upgrade to another protocol
+
+alice() { lab sh -u alice n1 env -C "$job_base/work/across" "$@"; }
+state_of() { assert_eq "$(job_field "$1" state) $(job_field "$1" frozen)" "$2 ${3:-false}" "state of $1"; }
+is_drained() { lab sh "$1" grep -qx drain /var/lib/mosix/controls; }
+helper_pids() { lab sh "$1" pgrep -x 'mosix-(mfs|mfsd|relay|holder)'; }
+
+# counter NAME OPTION...: starts payload/ledger.py as a detached job, in a directory of its own
+counter() {
+	job_dir "$1"
+	lab sh -u alice n1 env -C "work/$1" mosix-run -d -J "$1" -o out "${@:2}" ../../payload/ledger.py 4 >"$test_tmp/$1"
+	job_goes_on "$1"
+}
+
+jobs_of_all_kinds() {
+	local n
+	for n in n1 n2; do lab sh $n mosixctl balance off; done
+	job_dir across
+	counter away -n n2
+	counter queued -q -n n1 --on-end 'echo ended >>../across/ends'
+	counter parked -n n2
+	counter frozen -n n1
+	alice mosixctl park "$(<"$test_tmp/parked")"
+	alice mosixctl freeze "$(<"$test_tmp/frozen")"
+	alice mosix-run -q -d -J next --after "$(<"$test_tmp/queued")" sh -c 'echo next >>ends'
+	alice mosix-run -d -J locker -n n2 --on-end 'echo unlocked >>ends' \
+		flock lock sh -c 'touch locked; until [ -e go ]; do sleep 0.1; done' >"$test_tmp/locker"
+	wait_for 20 alice test -e locked
+	job_dir attached
+	job_start attached -n n2 -- 'sh -c "until [ -e ../across/go ]; do sleep 0.1; done"'
+}
+
+refuses() { # NODE PACKAGE PATTERN
+	local before said
+	before=$(lab sh "$1" dpkg-query -W mosix && helper_pids "$1")
+	said=$(assert_status 100 apt "$1" install "$2")
+	assert_match "$said" "another protocol.*$3"
+	assert_eq "$(lab sh "$1" dpkg-query -W mosix && helper_pids "$1")" "$before" "the release and its helpers"
+	lab sh "$1" mosixctl status
+}
+
+refuses_jobs() { # PACKAGE
+	local n
+	for n in n1 n2; do refuses $n "$1" "away.*attached.*mosixctl upgrade"; done
+	job_goes_on away
+}
+
+# called_off COMMAND...: COMMAND prepares the cluster
+called_off() {
+	local said
+	assert_status 1 lab sh -u alice n1 "$@"
+	lab sh n1 "$@" --json >"$test_tmp/json" 2>"$test_tmp/named" &
+	wait_for 60 grep -q "job $(<"$test_tmp/locker"): .*lock" "$test_tmp/named"
+	wait_for 60 state_of away parked
+	lab sh n1 pkill -TERM -of mosix-upgrade
+	assert_status 143 wait $!
+	said=$(python3 -c 'import json, sys; o = json.load(sys.stdin); print(o["ready"], o["waiting"])' <"$test_tmp/json")
+	assert_eq "$said" "False 1"
+	assert_match "$(<"$test_tmp/named")" "job $(job_id attached): it is not detached.*upgrade end"
+	assert_status 1 lab sh n2 "$@" end
+	lab sh n1 "$@" end
+	job_goes_on away
+}
+
+prepared() { # COMMAND...
+	lab sh n1 "$@" >"$test_tmp/said" 2>&1 &
+	wait_for 60 grep -q "job $(job_id attached)" "$test_tmp/said"
+	assert_status 125 alice mosix-run true
+	alice mosix-run -q -d -J tasks --array 1-2 sh -c 'echo task >>ends'
+	alice touch go
+	assert_status 0 wait $!
+	assert_match "$(<"$test_tmp/said")" 'ready; parked jobs: 4, waiting jobs: 2'
+	job_wait attached 20
+}
+
+refuses_writer() { # PACKAGE
+	lab sh n2 sh -c 'rm -f /run/close; exec 3>/mfs/n1/srv/written; echo all >&3; until [ -e /run/close ]; do sleep 0.1; done' &
+	wait_for 20 lab sh n1 test -s /srv/written
+	refuses n1 "$1" "/srv/written, through /mfs"
+	refuses n2 "$1" "/srv/written, by process"
+	lab sh n2 touch /run/close
+	wait $!
+}
+
+replaced() { # PACKAGE
+	local n before
+	for n in n1 n2; do
+		before=$(helper_pids $n)
+		apt $n install "$1"
+		wait_for 20 old_helpers_are $n ""
+		assert_eq "$(helper_pids $n | grep -xF "$before")" "" "helpers that have stayed"
+		wait_for 20 lab sh $n test -d /mfs/$n/etc
+		state_of away parked
+		state_of next waiting
+	done
+	wait_for 20 lab sh n2 grep -x all /mfs/n1/srv/written
+}
+
+goes_on() {
+	lab sh n1 mosixctl upgrade end
+	fails is_drained n1
+	fails is_drained n2
+	for name in parked frozen; do
+		state_of $name parked true
+		alice mosixctl continue "$(<"$test_tmp/$name")"
+	done
+	for name in away queued parked frozen; do
+		job=$(<"$test_tmp/$name")
+		ledger_ends_well 0
+	done
+	alice mosixctl wait "$(<"$test_tmp/locker")"
+	wait_for 60 ran_once
+}
+ran_once() { assert_eq "$(alice sort ends | xargs)" "ended next task task unlocked"; }
+
+# across PACKAGE COMMAND...: the steps of the manual
+across() {
+	needed "jobs run, wait and are parked" jobs_of_all_kinds
+	try "a package of another protocol refuses to install over jobs" refuses_jobs "$1"
+	try "an upgrade names the jobs that it waits for, and can be interrupted and called off" called_off "${@:2}"
+	needed "an upgrade holds the queue, refuses new jobs, parks what it can, and waits for the rest" prepared "${@:2}"
+	try "the package refuses while a program writes through /mfs" refuses_writer "$1"
+	needed "the package replaces all helpers, node by node, and /mfs comes back" replaced "$1"
+	try "afterwards each job goes on, and runs once" goes_on
+}
+
+# The installed programs then seem to be of another protocol.
+pretended() {
+	local n
+	newer later
+	for n in n1 n2; do lab sh $n sh -c 'echo 0 >/usr/libexec/mosix/protocol'; done
+}
+
+admins_drain_stays() {
+	lab sh n1 mosixctl drain n2
+	wait_for 20 lab sh n1 sh -c 'mosixctl nodes | grep draining'
+	lab sh n1 sh -c 'mosixctl upgrade && mosixctl upgrade end'
+	fails is_drained n1
+	is_drained n2
+	lab sh n1 mosixctl undrain n2
+}
+
+attached_starts_first() {
+	local first
+	first=$(alice mosix-run -q -d sh -c 'until [ -e first ]; do sleep 0.1; done')
+	job_start attached -q --after "$first" -- true
+	assert_match "$(assert_status 1 lab sh n1 mosixctl upgrade --no-wait 2>&1)" "job $(job_id attached): it is waiting"
+	fails is_drained n1
+	alice touch first
+	job_wait attached 20
+}
+
 # ---------------------------------------------------------------- removal
 
 # left NODE: lists the remaining files of MOSIX, whether dpkg or the programs created them
@@ -276,186 +428,49 @@ try "the package mosix-slurm puts Slurm's commands on the PATH" slurm_on_path
 needed "a job is saved" series_saved
 needed "an upgrade replaces the helpers, and disturbs neither jobs nor mounts" with_users upgraded
 try "a checkpoint from before the upgrade is restored, and the job moves" series_restored
+needed "the nodes seem to have another protocol" pretended
+across /root/new.deb mosixctl upgrade
+try "a node that was drained before an upgrade stays so" admins_drain_stays
+try "an upgrade lets a waiting job that is not detached start first" attached_starts_first
 try "/mfs is there after a boot, and stays when mosixd is restarted or stopped" booted
 try "removing the package from a node moves its guest away" removed
 try "removing the package from a job's home kills the job" removed_at_home
 try "a purge keeps the map, the keys, a changed configuration and what is mounted in its folders" purged
 
-# ---------------------------------------------------------------- old releases
+# ---------------------------------------------------------------- a real release of another protocol
 campaign || exit 0
-# VERSION:COMMIT, the oldest first
-releases=(0.1.0:96bdc95 0.2.0:af9d0f1 0.3.0:e7d3143 0.4.0:5eaa557 0.5.0:48f59e1 0.6.0:fdb0bf9 0.7.0:a2daad5
-	0.8.0:5ce0308 0.9.0:8b388e0 0.9.1:87c2be3)
-git -c safe.directory="*" -C "$test_dir/../.." cat-file -e "${releases[0]#*:}" 2>/dev/null || {
-	echo "# SKIP upgrades from old versions: this checkout has no history"
+old_commit=8b388e0
+git -c safe.directory="*" -C "$test_dir/../.." cat-file -e $old_commit 2>/dev/null || {
+	echo "# SKIP the upgrade from an earlier release: this checkout has no history"
 	exit 0
 }
+old_dir=${MOSIX_LAB_CACHE:-/var/cache/mosix-lab}/releases/$old_commit
 
-# old_is_since VERSION: succeeds if the old release is VERSION or a later one
-old_is_since() { printf '%s\n' "$1" "$old" | sort --check=quiet --version-sort; }
-
-old_version() {
-	assert_eq "$("$test_dir/../lab/mkrelease" "$old_commit")" "$old_dir"
-	! old_is_since 0.2.0 || "$old_dir/test/lab/mkpackage" >"$test_tmp/old_package"
+old_package() {
+	assert_eq "$("$test_dir/../lab/mkrelease" $old_commit)" "$old_dir"
+	"$old_dir/test/lab/mkpackage" >"$test_tmp/old_package"
 }
 
-# Release 0.1.0 had no package, so its nodes keep what meson has installed.
 old_nodes() {
 	local n
 	for n in n1 n2; do
 		lab sh $n sed -i /exclude/d /etc/dpkg/dpkg.cfg.d/99mmdebstrap
 		lab push $n "$package" /root/mosix.deb
-		fails lab sh $n dpkg -s mosix
-		if old_is_since 0.2.0; then
-			lab push $n "$(tail -n 1 "$test_tmp/old_package")" /root/old.deb
-			apt $n install /root/old.deb
-		fi
-		test_number replacement/seconds 1 $n
+		lab push $n "$(tail -n 1 "$test_tmp/old_package")" /root/old.deb
+		apt $n install /root/old.deb
+		lab sh $n sh -ec 'mkdir -p /mfs; mount -t mfs mosix /mfs
+			dpkg-deb --fsys-tarfile /root/mosix.deb | tar -xO ./usr/libexec/mosix/mosix-upgrade >/srv/mosix-upgrade'
 	done
-	lab sh n1 sh -c 'mkdir -p /mfs && mount -t mfs mosix /mfs'
 	wait_for 20 lab sh n1 test -d /mfs/n2/etc
 	wait_for 20 lab sh n1 mosix-run -n n2 true
 }
 
-installed_version() { lab sh "$1" mosixd --version | cut -d ' ' -f 2; } # NODE
-
-# knows_versions NODE: checks that NODE lists the version that is installed on each node
-knows_versions() {
-	assert_eq "$(lab sh "$1" mosixctl nodes --json | python3 -c '
-import json, sys
-print(*[n["version"] for n in json.load(sys.stdin)["nodes"]])')" "$(installed_version n1) $(installed_version n2)"
-}
-
-to_package() { # NODE
-	local before said version
-	before=$(lab sh "$1" sha256sum /etc/mosix/mosixd.conf /usr/sbin/mosixd)
-	said=$(apt "$1" install /root/mosix.deb)
-	! old_is_since 0.2.0 || assert_match "$said" '1 upgraded'
-	assert_eq "$(lab sh "$1" sha256sum -c - <<<"$before" 2>/dev/null)" $'/etc/mosix/mosixd.conf: OK\n/usr/sbin/mosixd: FAILED'
-	lab sh "$1" sh -c '[ "/proc/$(systemctl show -P MainPID mosixd)/exe" -ef /usr/sbin/mosixd ]'
-
-	version=$(lab sh "$1" dpkg-query -W -f '${Version}' mosix)
-	assert_status 0 lab sh "$1" dpkg --compare-versions "$version" gt "$old"
-	assert_eq "$(installed_version "$1")" "$version" "the version of mosixd"
-	wait_for 20 knows_versions n1
-	wait_for 20 knows_versions n2
-}
-
-to_new_helpers() { # NODE
-	to_package "$1"
-	wait_for 30 old_helpers_are "$1" ""
-}
-
-# On n2 the successor of mosix-mfs must do without resent requests, in builds with fail points.
-first_node() {
-	test_number mfs/kernel 6012057 n2
-	with_users to_new_helpers n2
-	lab sh n2 rm /run/mosix-fail/mfs.kernel
-}
-
-# A process on n2 has a lock and a deleted file on n1. A server before 0.3.0 can pass on only the file.
-second_node() {
-	local user
-	lab sh n2 sh -ec 'cd /run/mosix/mfs/1/srv; exec 3>>nameless 4<nameless 5>locked; echo before >&3; rm nameless
-		flock 5; touch /run/locked; until [ -e /run/unlock ]; do sleep 0.1; done; exec 5>&-
-		until [ -e /run/finish ]; do sleep 0.1; done; echo after >&3; cat <&4' >"$test_tmp/nameless" &
-	user=$!
-	wait_for 10 lab sh n2 test -e /run/locked
-	to_package n1
-	if old_is_since 0.3.0; then
-		wait_for 30 old_helpers_are n1 ""
-	else
-		wait_for 30 has_finding upgrade 'problem: mosix-mfsd on n1 .*holds a lock on /srv/locked'
-	fi
-	fails lab sh n1 flock -n /srv/locked true
-	lab sh n2 touch /run/unlock
-	wait_for 30 old_helpers_are n1 ""
-	lab sh n2 touch /run/finish
-	wait $user
-	assert_eq "$(cat "$test_tmp/nameless")" $'before\nafter'
-	lab sh n1 sh -c 'echo "/srv * ro" >/etc/mosix/exports && systemctl reload mosixd'
-	wait_for 10 fails lab sh n2 touch /run/mosix/mfs/1/srv/new
-	lab sh n1 ls /mfs/n2/etc/hostname
-	has_no_findings upgrade
-	lab sh n1 sh -c 'rm /etc/mosix/exports && systemctl reload mosixd'
-	wait_for 10 lab sh n2 touch /run/mosix/mfs/1/srv/new
-}
-
-# The connection keeps the old relay of n2 from exiting by itself.
-first_node_with_network() {
-	lab sh -u alice n1 mkdir -p work
-	echo_start n2
-	first_node
-	echo_end
-}
-
-# Saves a job with threads, children and pipes.
-old_file_saved() {
-	payload_install
-	name=allsorts
-	job_dir $name
-	job_start $name -n n2 -- "../../payload/allsorts 1000000"
-	job=$(job_id $name)
-	job_goes_on $name
-	wait_for 20 here mosixctl checkpoint "$job" saved
-	wait_for 20 job_more_lines $name $(($(job_lines $name) + 30))
-	here mosixctl kill "$job"
-	wait_for 20 job_ended $name
-}
-
-# The restored job repeats the lines that it wrote after its checkpoint.
-old_file_restored() {
-	name=allsorts
-	here sh -c 'mosix-run -n n2 --restore saved | head -n 20 >again'
-	assert_eq "$(here sh -c 'tail -n +2 out | grep -Fxf again')" "$(here cat again)"
-	assert_eq "$(here grep -c . again)" 20
-}
-
-old_state_made() {
-	lab sh -u alice n1 mosix-run -d -n n2 --scratch sh -c 'cd $TMPDIR; touch kept; until [ -e ~/go ]; do sleep 0.1; done; rm kept' \
-		>"$test_tmp/scratch_job"
-	wait_for 20 lab sh n2 sh -c "test -e $scratch/*/kept"
-	# apt may unpack many packages before it restarts mosixd. Some guests have been started ahead.
-	lab sh n2 sh -c 'dpkg-deb --fsys-tarfile /root/mosix.deb | tar -C / -x ./usr/libexec/mosix/mosix-guest'
-	for _ in 1 2 3 4; do lab sh -u alice n1 mosix-run -n n2 --scratch true; done
-	lab sh n2 mkdir $scratch/1-9999.1
-	lab sh n1 sh -ec 'mkdir -p /var/lib/mosix/lost-copies/7; ln -s lost /var/lib/mosix/lost-copies/7/9999'
-}
-
-scratch_has() { assert_eq "$(lab sh n2 find $scratch -mindepth 1 -maxdepth 1 ! -name gone | wc -l)" "$1" "scratch folders"; }
-old_scratch_kept() {
-	wait_for 20 scratch_has 1
-	lab sh -u alice n1 sh -c 'touch go; mosixctl wait "$0"' "$(<"$test_tmp/scratch_job")"
-	wait_for 20 scratch_has 0
-}
-
-in_new_cgroup() { # NODE
-	assert_match "$(lab sh -u alice n1 mosix-run -n "$1" cat /proc/self/cgroup </dev/null)" 0::/mosix-jobs.service/jobs/
-}
-new_cgroups() { for n in n1 n2; do wait_for 30 in_new_cgroup $n; done; }
-
-for release in "${releases[@]}"; do
-	[[ $release =~ ^(${RELEASES:-.}) ]] || continue
-	old=${release%:*} old_commit=${release#*:}
-	old_dir=${MOSIX_LAB_CACHE:-/var/cache/mosix-lab}/releases/$old_commit
-	needed "version $old is built" old_version
-	lab down
-	lab_command=$old_dir/test/lab/lab
-	lab_need 2 --writable-usr
-	needed "the nodes run version $old" old_nodes
-	step=first_node
-	if old_is_since 0.2.0; then
-		needed "version $old saves a job in one file" old_file_saved
-		needed "version $old saves a job with its own network in a series" series_saved --net
-		step=first_node_with_network
-	fi
-	! old_is_since 0.9.0 || needed "version $old has scratch folders and a lost copy" old_state_made
-	needed "one node is upgraded from $old while jobs and mounts are in use" $step
-	! old_is_since 0.9.0 || try "a scratch folder stays until its job ends" old_scratch_kept
-	needed "the other is upgraded, and its mosix-mfsd loses neither a lock nor a deleted file" second_node
-	! old_is_since 0.9.0 || try "the lost copy stays known" lab sh n1 test -L /run/mosix/lost-copies/7/9999
-	try "once the jobs of $old have gone, new ones run in mosix-jobs.service" new_cgroups
-	old_is_since 0.2.0 || continue
-	try "a job's record and a series of checkpoints of $old are read, and the restored job moves" series_restored
-	try "threads, children and pipes continue from a checkpoint of $old" old_file_restored
-done
+needed "the earlier release is built" old_package
+lab down
+lab_command=$old_dir/test/lab/lab
+lab_need 2 --writable-usr
+needed "the nodes run it" old_nodes
+needed "it saves a job with its own network" series_saved --net
+across /root/mosix.deb bash /srv/mosix-upgrade
+try "its checkpoint is restored, and the job moves" series_restored
+try "mosixctl check finds no old code" has_no_findings upgrade

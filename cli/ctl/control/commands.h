@@ -29,5 +29,6 @@ int ctl_stay(struct ctl *ctl);
 int ctl_unstay(struct ctl *ctl);
 int ctl_speed(struct ctl *ctl);
 int ctl_balance(struct ctl *ctl);
+int ctl_upgrade(struct ctl *ctl);
 
 #endif

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The subcommands of mosixctl that control a node (drain, block, expel, bring, stay, speed,
- * balance) or several jobs (lock, freeze, park, priority), and their opposites.
+ * balance), all nodes (upgrade) or several jobs (lock, freeze, park, priority), and their
+ * opposites.
  */
 #include "cli/ctl/control/steering.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "ckpt/process/program_paths.h"
 #include "cli/base/human.h"
 #include "cli/base/queue_options.h"
 #include "cli/ctl/control/commands.h"
@@ -323,6 +326,27 @@ int ctl_balance(struct ctl *ctl)
 	ctl->argc--;
 	q.node = ctl->argc ? ctl->argv[0] : NULL;
 	return send_control(ctl, &q, "balance");
+}
+
+int ctl_upgrade(struct ctl *ctl)
+{
+	char script[PATH_MAX];
+	const char *argv[6] = {script};
+	size_t n = 1;
+
+	if (ctl->argc > 1 || (ctl->argc && strcmp(ctl->argv[0], "end") != 0))
+		return ctl_usage("upgrade takes no argument but 'end'");
+	if (ctl->json)
+		argv[n++] = "--json";
+	if (ctl->quiet)
+		argv[n++] = "--quiet";
+	if (ctl->no_wait)
+		argv[n++] = "--no-wait";
+	if (ctl->argc)
+		argv[n] = "end";
+	snprintf(script, sizeof(script), "%s/mosix-upgrade", libexec_dir());
+	execv(script, (char *const *)argv);
+	return ctl_error("cannot run %s: %s", script, strerror(errno));
 }
 
 /* ------------------------------------------------------------------ jobs */
