@@ -84,8 +84,8 @@ _docker0_, and for _mosix0_ on the homes of jobs with *--net*. Name the right de
 24 ranks on three nodes, and then 6 ranks with four threads each:
 
 ```
-mosix-run -q --nodes 3 --cpus 8 mpirun ./a.out
-OMP_NUM_THREADS=4 mosix-run -q --nodes 3 --cpus 8 mpirun -N 2 ./a.out    # MPICH: -ppn 2 -n 6
+mosix-run --nodes 3 --cpus 8 mpirun ./a.out
+OMP_NUM_THREADS=4 mosix-run --nodes 3 --cpus 8 mpirun -N 2 ./a.out    # MPICH: -ppn 2 -n 6
 ```
 
 A command on each node of the job:
