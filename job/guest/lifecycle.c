@@ -190,7 +190,6 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	const ssize_t n = unix_receive_fd(life.error_fd, &ie, sizeof(ie), &listener, 0);
 
 	if (listener >= 0) {
-		tether_open_log(g->tether);
 		tether_listen(g->tether, listener);
 		life.init_spec.tether_size = 0;
 		return;
