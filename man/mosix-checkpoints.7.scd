@@ -21,10 +21,10 @@ remain after the job ends. A series removes only the old files that it has writt
 
 A checkpoint is compressed and encrypted, except for its header, which names the command, its directory and the
 user. The file gets its name only when it is complete. A checkpoint fails rather than use the last 256 MiB of a
-disk, but it does not know your quota.
+disk (less of a small one), but it does not know your quota.
 
-The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, but file locks do not. A job that is away
-from home cannot be saved to a file below _/mfs_. *mosix-spread*(7) covers the checkpoint of a family.
+The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, but ordinary file locks do not. A job that
+is away from home cannot be saved to a file below _/mfs_. *mosix-spread*(7) covers the checkpoint of a family.
 
 If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. *mosixctl ps* at its home calls
 the job _unsaved_, and *mosixctl explain* says why. If a second try fails too, the reason goes to the job's
@@ -48,7 +48,7 @@ destination needs" in *mosix*(7).
 
 A job that had a terminal needs one again. If the job read from pipes, supply the same input from the
 beginning; the restore skips what the job has already read. A file on standard input goes on where it
-was. The new standard output is always a pipe to the job, so a program that seeks in its output, as *zip*(1) does,
+was. The job gets its new standard output as a pipe, so a program that seeks in its output, as *zip*(1) does,
 needs *--same-output*.
 
 A checkpoint holds the *mosix-init* with which the job started, so it outlives an upgrade or a new
@@ -130,7 +130,8 @@ The restore makes no copy of these files:
 - a file that the job had yet to write;
 - on NFS and at a new home, any file that is not in the checkpoint;
 - a file that the job wrote only before its first checkpoint, if it is hidden or empty, if another job has
-  written it too, or if it is not among the first 1,024 names below the working directories;
+  written it too, or if it is not among the first 1,024 names below the working directories (temporary files
+  do get a copy);
 - the job's older files, once it has written about 8,000;
 - at home, sometimes the files in a directory that a forked process made just before it ended.
 
