@@ -21,8 +21,7 @@ A node needs the cluster key, and either _seeds_ (*mosixd.conf*(5)) or a map (*m
 The key protects all links, and anyone who has it controls the whole cluster.
 
 When it starts, *mosixd* raises the kernel settings _fs.inotify.max_user_instances_ and
-_fs.fanotify.max_user_groups_ to 32768, unless they are higher. Each job needs an inotify instance,
-and each node that watches this node's files needs a fanotify group.
+_fs.fanotify.max_user_groups_ to 32768, unless they are higher.
 
 # OPTIONS
 
@@ -129,10 +128,9 @@ Jobs run in _mosixd.service_ instead, without these advantages:
 A node changes between the two places at the start of a job, when it has no other job. Drain it to
 bring that about.
 
-Only systemd 254 to 257 can start a unit whose jobs have controllers of their own. With other
-releases, _mosix-jobs.service_ comes back from a stop only when the node has no job, and each try can
-make a start or an arriving move fail. If *[users]* sets a limit, such a node also refuses to run
-users' jobs in _mosixd.service_, because systemd could then not restart *mosixd*.
+Do not stop _mosix-jobs.service_ while the node has jobs, unless systemd is version 254 to 257. With other versions
+the unit starts again only when the node is empty, and each try can make a start or an arriving move fail. With
+those versions, a node on which *[users]* sets a limit also refuses to run users' jobs in _mosixd.service_.
 
 # ACCOUNTS
 
@@ -161,16 +159,6 @@ _/run/mosix/control.sock_
 _/run/mosix/jobs_, _/run/mosix/guests_
 	The journal of the jobs whose home is this node, and of the copies of jobs that are here.
 
-_/run/mosix/gateway.lock_, _/run/mosix/reserved-memory_
-	Empty files, whose locks admit one *mosix-gateway*(8) at a time and reserve memory for
-	incoming moves.
-
-_/run/mosix/mount-rules_\*
-	The restricted mounts of each other node, for its jobs here, and a pipe that announces changes.
-
-_/run/mosix/incarnation_, _/var/lib/mosix/mfs-era_
-	Let other nodes notice that the daemon has restarted, and that this node has lost power.
-
 _/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
 	The next job number and the next move number. If one of these files is lost, stop *mosixd*,
 	write a number above all used ones to the file, and start *mosixd* again.
@@ -196,15 +184,9 @@ _/var/lib/mosix/controls_
 _/var/lib/mosix/upgrade_
 	The nodes that *mosixctl upgrade* has drained from here, until *mosixctl upgrade end*.
 
-_/var/lib/mosix/node_
-	The identity of this machine, and the node number that it uses without a map.
-
-_/var/lib/mosix/nodes_
-	The nodes that are or were in the map, so that removed ones stay out.
-
-_/var/lib/mosix/lost-copies/_
-	The jobs that this home has given up or killed on a silent node. If that node returns, home
-	refuses the changes to files that it still holds for them.
+_/var/lib/mosix/node_, _nodes_, _mfs-era_, _lost-copies/_
+	The identity and number of this machine, the nodes that are or were in its map, a count that tells others of
+	a power cut, and the jobs that it has given up.
 
 _/var/lib/mosix/trails/_
 	Which files saved jobs have written since their checkpoints. Without it, a restore cuts
