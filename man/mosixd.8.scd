@@ -128,9 +128,9 @@ Jobs run in _mosixd.service_ instead, without these advantages:
 A node changes between the two places at the start of a job, when it has no other job. Drain it to
 bring that about.
 
-Do not stop _mosix-jobs.service_ while the node has jobs, unless systemd is version 254 to 257. With other versions
-the unit starts again only when the node is empty, and each try can make a start or an arriving move fail. With
-those versions, a node on which *[users]* sets a limit also refuses to run users' jobs in _mosixd.service_.
+Versions of systemd before 254 or after 257 have two limits. If you stop _mosix-jobs.service_, it starts again only
+when the node has no job, and each try can make a start or an arriving move fail. And a node on which *[users]* sets
+a limit refuses to run users' jobs in _mosixd.service_.
 
 # ACCOUNTS
 
