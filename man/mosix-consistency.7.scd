@@ -24,13 +24,13 @@ already has the file open sees another program's *write*(2) as soon as that call
 the server changes them, clients see that shortly afterwards, usually within a millisecond. A job sees
 all earlier changes at its home when it starts, moves, or gets a signal or input through *mosix-run*.
 
-*Messages.* Whoever hears from a job finds what it has written before. That holds for its output, signals,
-exit status and connections within its home, and for semaphores with *--spread*. These wait up to two
-seconds for the writes. Call *fsync*(2) before you send word through any other socket, or through a file on
-another file system.
+*Messages.* A job's writes to files arrive before its later messages. That holds for output to pipes and
+terminals, signals, the exit status, connections within its home, and semaphores with *--spread*. These wait
+up to two seconds for the writes. Call *fsync*(2) before you send word through any other socket, or through a
+file on another file system.
 
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
-1 MiB. Give that flag to *open*(2); *mosix-run* warns if it comes too late.
+1 MiB. If *fcntl*(2) sets that flag only after the open, a write may be torn; *mosix-run* warns of that.
 
 *Programs.* Nobody can open a program for writing while a job runs it: "Text file busy", or on the
 server before Linux 6.14 "Operation not permitted". This does not hold for programs that root owns,
