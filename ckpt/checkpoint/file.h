@@ -9,9 +9,10 @@
  * nonce. So nobody can change, drop or move a record, or copy one from another file. This matters
  * because criu restores the images as root.
  *
- * In format 2, whoever has the cluster key of the file's time can get the file's key. So two proofs
- * of 16 bytes follow each record, one for each of the user's keys. Each covers all of the record
- * before it, and its offset.
+ * A parked image has CHECKPOINT_FORMAT_HOME, because only its home resumes it. A checkpoint has
+ * CHECKPOINT_FORMAT_PORTABLE: whoever has the cluster key of the file's time can get the file's
+ * key. So two proofs of 16 bytes follow each of its records, one for each of the user's keys. Each
+ * covers all of the record before it, and its offset.
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_FILE_H
 #define MOSIX_CKPT_CHECKPOINT_FILE_H
@@ -27,7 +28,7 @@
 
 /*
  * A file has BASE, then PAGES and FRAME in the order of the image stream, then PIECE, LIST, SUMS,
- * INDEX and END. Releases before 0.4.0 write no PIECE, LIST or INDEX, and skip them in a restore.
+ * INDEX and END. Files from before release 0.4.0 have no PIECE, LIST or INDEX.
  */
 enum record_kind {
 	RECORD_BASE = 1, /* id and name of the checkpoint that has the unchanged pages; or empty */
@@ -67,7 +68,10 @@ struct checkpoint_file {
 	uint8_t *buffers[2]; /* work space for a record's body */
 };
 
-#define CHECKPOINT_FILE_NULL {.fd = -1}
+#define CHECKPOINT_FILE_NULL \
+	{                    \
+		.fd = -1     \
+	}
 
 struct checkpoint_keys checkpoint_keys_of_order(const Mosix__CheckpointRequest *order);
 /* True if the checkpoint of @order may depend on @f, because the same nodes can read both. */

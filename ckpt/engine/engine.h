@@ -47,7 +47,6 @@ struct Mosix__Scheduling;
 struct own_terminals;
 struct sock_fprog;
 
-#define ENGINE_STREAM_VERSION 10        /* of the image connection: see ckpt/transfer/transfer.h */
 #define ENGINE_STATE_MAX XFER_STATE_MAX /* bytes of the guest's blob */
 #define ENGINE_WAITS_MAX 65536          /* further threads lose the time that they have waited */
 
@@ -90,8 +89,7 @@ struct engine_dump {
 	bool urgent;             /* engine_copy(): gets the CPU ahead of jobs */
 	uint32_t bandwidth_mbit; /* engine_copy(): Mbit/s at most; 0 = no limit */
 	uint32_t downtime_ms;    /* engine_copy(): ends when the rest takes this many ms */
-	uint32_t stream_version; /* the destination's ENGINE_STREAM_VERSION; 0 = not known */
-	bool may_stash;          /* whoever restores the job knows stashes of forked pages */
+	bool may_stash;          /* pages that processes share since a fork travel once */
 	bool checkpoint;         /* the stream goes to the file that @address names */
 	bool parks;   /* with @checkpoint: memory is short, and all of it is copied after the freeze
 		       */
@@ -112,7 +110,6 @@ struct engine_dump {
 	struct stat_view view;
 	/* The caller has looked at the frozen job, and found none that the worker must note. */
 	bool lacks_updated_files, lacks_locks;
-	bool warns_of_numbers; /* because the destination is too old for that */
 };
 
 /* The caller's descriptors of mosixd's mount namespace (ckpt/files/later_mounts.h). */

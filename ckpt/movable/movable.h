@@ -35,7 +35,6 @@ struct movable_job {
 	uint64_t parked_bytes_max; /* the most memory for which it may wait while parked */
 	bool is_at_home, is_frozen, has_network;
 	bool is_in_family, is_automatic_child;
-	bool takes_locks; /* the destination knows offers of locks */
 };
 
 struct movable {

@@ -66,8 +66,7 @@ void returned_note_sample(bool is_quiet)
 	    clock_ms() < child.pauses_until_ms)
 		return;
 	child.asked_ms = clock_ms();
-	obstacles_search(&child.inspector, child.stdio, SEARCH_TO_EXPLAIN, ENGINE_STREAM_VERSION,
-			 on_searched);
+	obstacles_search(&child.inspector, child.stdio, SEARCH_TO_EXPLAIN, on_searched);
 }
 
 void returned_report(Mosix__GuestStats *m)

@@ -52,8 +52,7 @@ static void search_if_asked(struct explain *x)
 		return;
 	}
 	x->served = x->count;
-	obstacles_search(&x->inspector, x->stdio, SEARCH_TO_EXPLAIN, ENGINE_STREAM_VERSION,
-			 on_found);
+	obstacles_search(&x->inspector, x->stdio, SEARCH_TO_EXPLAIN, on_found);
 }
 
 static void on_found(void *arg, void *answer)

@@ -18,7 +18,6 @@
 
 struct question {
 	enum obstacle_search search;
-	bool takes_locks;   /* the destination knows offers of locks */
 	bool takes_carried; /* the next copy can have carried descriptors */
 	bool keeps_numbers;
 	ino_t stdio[STDIO_PIPES_MAX];
@@ -53,7 +52,6 @@ static struct movable_job describe_job(const struct job_copy *c, const struct qu
 		.has_network = c->spec->network,
 		.is_in_family = job_spec_is_in_family(c->spec),
 		.is_automatic_child = c->spec->automatic,
-		.takes_locks = q->takes_locks,
 	};
 }
 
@@ -215,9 +213,10 @@ static bool find_carried(const struct job_copy *c, const struct question *q, str
 		return err_set(why, false, "It %s.", ret->obstacle.text);
 	if (!ret->count || q->takes_carried)
 		return true;
-	return err_set(why, false, "Its descriptor %d leads to its home, %s.", ret->files[0].number,
-		       job_copy_is_saving(c) ? "and a connection cannot be saved: close it"
-					     : "which needs a newer MOSIX on the destination");
+	return err_set(why, false,
+		       "Its descriptor %d leads to its home, and a connection cannot be saved: "
+		       "close it.",
+		       ret->files[0].number);
 }
 
 static int find_obstacles(const struct job_copy *c, const void *question, void *answer)
@@ -261,22 +260,16 @@ static int find_obstacles(const struct job_copy *c, const void *question, void *
 
 /* ------------------------------------------------------------------ in the guest */
 
-bool obstacles_keeps_numbers(const struct job_copy *c, uint32_t version)
-{
-	return job_copy_keeps_numbers(c) && (version >= 8 || job_copy_is_saving(c));
-}
-
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      uint32_t version, inspector_done_fn *done)
+		      inspector_done_fn *done)
 {
 	static const struct inspection kind = {"mosix-inspect", find_obstacles,
 					       sizeof(struct question), sizeof(struct obstacles),
 					       INSPECTOR_READS_NETWORK};
 	struct question q = {.search = search,
-			     .takes_locks = version >= 4,
-			     .takes_carried = job_copy_is_saving(i->copy) ? i->copy->spec->automatic
-									  : version >= 9,
-			     .keeps_numbers = obstacles_keeps_numbers(i->copy, version)};
+			     .takes_carried =
+				     !job_copy_is_saving(i->copy) || i->copy->spec->automatic,
+			     .keeps_numbers = job_copy_keeps_numbers(i->copy)};
 
 	q.stdio_count = stdio_inodes(stdio, q.stdio);
 	inspector_ask(i, &kind, &q, search == SEARCH_FROZEN ? FROZEN_SECONDS : RUNNING_SECONDS,

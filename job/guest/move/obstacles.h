@@ -59,11 +59,9 @@ struct obstacles {
 	char reasons[MOVABLE_REASONS_MAX][ERR_MAX]; /* the lasting ones */
 };
 
-/* True if the job's file numbers stay the same. @version is the destination's stream version. */
-bool obstacles_keeps_numbers(const struct job_copy *c, uint32_t version);
 /* Starts a search; see inspector_ask(). @done passes its answer to obstacles_from(). */
 void obstacles_search(struct inspector *i, const struct stdio *stdio, enum obstacle_search search,
-		      uint32_t version, inspector_done_fn *done);
+		      inspector_done_fn *done);
 /* True if the job must stay, because a move would drop a write error. @ret then says so. */
 bool obstacles_has_lost_writes(const struct job_copy *c, struct err *ret);
 /* Makes an inspector's answer safe to read. Returns NULL if there is none. */

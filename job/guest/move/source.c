@@ -291,8 +291,7 @@ static void retry_or_give_up(struct guest *g, const struct moment *m)
 
 static void start_search(struct guest *g, enum obstacle_search search, inspector_done_fn *done)
 {
-	obstacles_search(&source.inspector, streams_stdio(g->streams), search,
-			 ENGINE_STREAM_VERSION, done);
+	obstacles_search(&source.inspector, streams_stdio(g->streams), search, done);
 }
 
 static void on_first_search(void *g, void *answer)
