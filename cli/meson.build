@@ -207,7 +207,7 @@ mosix_make = executable('mosix-make', 'make/main.c',
 
 mosix_batch = executable('mosix-batch',
   'batch/main.c', 'batch/input.c', 'batch/output.c', 'batch/runner.c', 'batch/state_file.c',
-  'batch/submit.c', 'batch/output_dir.c', 'batch/review.c', 'batch/run_options.c', 'batch/shell_line.c',
+  'batch/submit.c', 'batch/output_dir.c', 'batch/review.c', 'batch/run_options.c',
   include_directories: root_inc,
   dependencies: [dep_deputy, dep_jansson, dependency('libxxhash').as_system()],
   install: true,

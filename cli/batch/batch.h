@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-batch runs each line of a file as a job. Each job has its own deputy (cli/run/deputy.h), a
- * child process that mosix-batch forks but does not execute.
+ * mosix-batch queues each line of a file as a job. Unless it is detached, each job has a deputy
+ * (cli/run/deputy.h), a child process that mosix-batch forks but does not execute.
  *
  *	main.c        the command line, the number of jobs at a time, --dry-run
  *	input.c       reads the lines
- *	review.c      refuses a script, and warns of mistakes; shell_line.c reads a line for it
+ *	review.c      refuses a script, and warns of mistakes
  *	state_file.c  records finished lines, so that a later run skips them (--state)
- *	runner.c      starts and ends jobs
- *	submit.c      hands the lines to the queue instead, without deputies (--detach)
+ *	runner.c      queues the lines through deputies, and waits for them
+ *	submit.c      queues them without deputies (--detach)
  *	output.c      prints the jobs' output, the progress line and the summary
  *	output_dir.c  keeps the output of earlier runs (--output)
  */
@@ -43,6 +43,7 @@ struct batch_opts {
 	struct queue_options job;
 	struct run_opts run; /* see run_options.h */
 	bool detach;
+	bool says_queue;  /* the command line does; @job.queue is also set by default */
 	bool independent; /* run the lines even if they look like a script */
 	bool keep_order;
 	bool fail_fast;
@@ -73,18 +74,6 @@ struct batch_line {
 	uint32_t recorded_number; /* if skipped: its number in the run that finished it */
 };
 
-/* A deputy's report on its job, in memory shared with the parent. */
-struct batch_report {
-	uint64_t job;
-	bool lost, awaits_daemon;
-	char text[ERR_MAX]; /* why the job is lost, did not start, or lost its output */
-};
-
-struct batch_slot {
-	pid_t pid; /* 0 = free */
-	struct batch_line *line;
-};
-
 struct batch {
 	struct batch_opts opts;
 	struct job_nodes nodes; /* from --nodes; count 0: any node */
@@ -99,11 +88,11 @@ struct batch {
 	size_t next;    /* index of the first line that may still be waiting */
 	size_t printed; /* with --keep-order: lines before this index are printed */
 
-	struct batch_slot *slots;
-	struct batch_report *reports;  /* one for each slot */
-	unsigned int at_once, running; /* jobs: the limit, and the number now */
-	bool has_had_daemon;           /* mosixd has taken a line, so it is worth waiting for */
-	bool awaits_daemon;            /* a line does so now, and the user knows */
+	struct batch_slot *slots; /* of runner.c */
+	unsigned int at_once;     /* the number of slots */
+	unsigned int busy;        /* slots whose line waits or runs */
+	bool has_had_daemon;      /* mosixd has taken a line, so it is worth waiting for */
+	bool awaits_daemon;       /* a line does so now, and the user knows */
 
 	size_t skipped, succeeded, failed; /* numbers of lines */
 	struct output_dir *output_dir;     /* NULL without --output */
@@ -148,14 +137,11 @@ bool batch_line_needs_home(const struct batch *b, const struct batch_line *l);
 /* Returns the options for the job of @l. They point to @argv, which this function fills. */
 struct run_opts batch_line_options(const struct batch *b, const struct batch_line *l,
 				   char *argv[BATCH_ARGC + 1]);
-/* Allocates slots for b->at_once jobs. */
-int batch_run_init(struct batch *b, struct err *e);
 /*
  * Runs the lines and returns when no job is left. Returns 0, or -errno if mosix-batch itself
  * failed.
  */
 int batch_run(struct batch *b, struct err *e);
-void batch_run_done(struct batch *b);
 
 /* output.c */
 
@@ -175,7 +161,7 @@ int batch_output_line(struct batch *b, struct batch_line *l, struct err *e);
  */
 int batch_output_rest(struct batch *b, struct err *e);
 void batch_output_done(struct batch *b);
-void batch_progress(struct batch *b, bool now);
+void batch_progress(struct batch *b, unsigned int running);
 /* Prints one line on standard error, replacing the progress line. */
 void batch_say(struct batch *b, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Prints and frees @summary. Returns 0 or -errno. */

@@ -34,18 +34,13 @@ const char *argp_program_version = "mosix-batch " MOSIX_VERSION;
 
 enum { OPT_DETACH = 256, OPT_NAME, OPT_INDEPENDENT, OPT_ON };
 
-/* An abbreviation of the option before it, which a later option would make ambiguous. */
-#define KEPT(name) {name, 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0}
-
 static const struct argp_option options[] = {
-	{"jobs", 'j', "N", 0, "run N jobs at a time (default: 2 for each processor of the cluster)",
-	 0},
+	{"jobs", 'j', "N", 0,
+	 "run at most N jobs at a time (default: as many as there are free CPUs)", 0},
 	{"nodes", 'r', "NODES", 0, "use these nodes only, like n1,3-5", 0},
-	KEPT("n"),
 	{"on", OPT_ON, "COMMAND", OPTION_HIDDEN, NULL, 0},
 	{"keep-order", 'k', NULL, 0, "show outputs in the order of the lines", 0},
 	{"output", 'o', "DIR", 0, "write outputs to DIR/LINE.out and DIR/LINE.err", 0},
-	KEPT("o"),
 	{"state", 's', "FILE", 0, "record finished lines in FILE, and skip them next time", 0},
 	{"retry", 'R', "N", 0,
 	 "restart a line up to N times if it is lost with its node; with --detach, also if it "
@@ -53,14 +48,13 @@ static const struct argp_option options[] = {
 	 0},
 	{"fail-fast", 'f', NULL, 0, "end all jobs when a line fails", 0},
 	{"dry-run", 'd', NULL, 0, "print the lines instead of running them", 0},
-	KEPT("d"),
 	{"independent", OPT_INDEPENDENT, NULL, 0,
 	 "run each line by itself, even if the input looks like a script", 0},
 	{"json", 'J', NULL, 0, "print a summary in JSON at the end", 0},
 	{"verbose", 'v', NULL, 0, "say where each job runs", 0},
 	{"name", OPT_NAME, "NAME", 0, "name of the jobs, for mosixctl", 0},
-	{"detach", OPT_DETACH, NULL, 0,
-	 "hand the lines to the queue, print their job numbers and exit", QUEUE_OPTIONS_GROUP},
+	{"detach", OPT_DETACH, NULL, 0, "do not wait: print the numbers of the jobs and exit",
+	 QUEUE_OPTIONS_GROUP},
 	{0},
 };
 
@@ -233,15 +227,12 @@ static int run_lines(struct batch *b, struct err *e)
 	if (r == 0 && b->opts.detach)
 		return use_scratch(b, e) < 0 ? -ENOMEM : batch_submit(b, e);
 	if (r == 0)
-		r = batch_run_init(b, e);
-	if (r == 0)
 		r = batch_output_init(b, e);
 	if (r == 0)
 		r = use_scratch(b, e);
 	if (r == 0)
 		r = batch_run(b, e);
 	batch_output_done(b);
-	batch_run_done(b);
 	return r < 0 ? r : batch_summary(b, e);
 }
 
@@ -331,6 +322,9 @@ static void parse_options(const struct argp *own, struct batch_opts *o, int argc
 	words[0] = argv[0];
 	count += run_options_take(own, &argc, argv, words + count);
 	argp_parse(own, argc, argv, 0, NULL, o);
+	o->says_queue = o->job.queue;
+	/* Inside a job of the queue, the lines could wait for ever for the CPUs that it holds. */
+	o->job.queue |= !getenv("MOSIX_JOB") || !getenv("MOSIX_CPUS");
 	words[1] = (char *)(o->detach ? "--detach" : "--close-fds");
 	words[count++] = (char *)"sh";
 	run_opts_parse(&o->run, count, words);
@@ -344,9 +338,8 @@ int main(int argc, char **argv)
 		.parser = parse_option,
 		.children = queue_options_children,
 		.args_doc = "[FILE]",
-		.doc = "Run each line of FILE, or of standard input, as a job on the best node of "
-		       "the cluster.\vMost long options of mosix-run work too, such as --scratch "
-		       "and "
+		.doc = "Queue each line of FILE, or of standard input, as a job, and wait for "
+		       "them.\vMost long options of mosix-run work too, such as --scratch and "
 		       "--checkpoint-every. See mosix-batch(1).",
 	};
 	struct batch b = {.state_fd = -1, .begun_ms = clock_ms(), .tty = isatty(STDERR_FILENO)};

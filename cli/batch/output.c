@@ -43,16 +43,18 @@ void batch_say(struct batch *b, const char *fmt, ...)
 	fprintf(stderr, "mosix-batch: %s\n", safe ? safe : "out of memory");
 }
 
-void batch_progress(struct batch *b, bool now)
+void batch_progress(struct batch *b, unsigned int running)
 {
 	int64_t t = clock_ms(), s = (t - b->begun_ms) / 1000;
 	size_t done = b->skipped + b->succeeded + b->failed;
 
-	if (!b->tty || (!now && t - b->drawn_ms < DRAW_MS))
+	if (!b->tty || t - b->drawn_ms < DRAW_MS)
 		return;
 	b->drawn_ms = t;
 	b->progress_shown = true;
-	fprintf(stderr, "\r%zu of %zu done, %u running", done, b->count, b->running);
+	fprintf(stderr, "\r%zu of %zu done, %u running", done, b->count, running);
+	if (!running)
+		fputs(", waiting in the queue", stderr);
 	if (b->failed)
 		fprintf(stderr, ", %zu failed", b->failed);
 	fprintf(stderr, ", %d:%02d\033[K", (int)(s / 60), (int)(s % 60));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The main loop of mosix-batch: forks a deputy for each line while slots are free, collects the
- * results, and handles retries, --fail-fast and signals.
+ * Forks a deputy for each line while slots are free. That deputy queues the job and waits with it,
+ * so the job ends if we die. Collects the results, and handles retries, --fail-fast and signals.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -13,18 +13,31 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/base/daemon_client.h"
 #include "cli/batch/batch.h"
 #include "cli/batch/output_dir.h"
 #include "cli/run/advice/mount_edges.h"
 #include "cli/run/deputy.h"
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/net/message.h"
 #include "common/system/child.h"
 
 #define TICK_MS 200
 /* A deputy gets SIGKILL if it has not ended this long after SIGTERM. */
 #define KILL_MS 5000
+
+/* The slots are in memory that the deputies share. */
+struct batch_slot {
+	pid_t pid; /* 0 = free */
+	struct batch_line *line;
+	/* The deputy writes the rest. */
+	uint64_t job;
+	bool has_begun, lost, awaits_daemon;
+	char text[ERR_MAX]; /* why the job is lost, did not start, or lost its output */
+};
 
 bool batch_line_needs_home(const struct batch *b, const struct batch_line *l)
 {
@@ -92,37 +105,38 @@ static int set_stdio(const struct batch *b, const struct batch_line *l)
 	return open_as(path, STDERR_FILENO, flags);
 }
 
-static struct deputy_end run_deputy(struct deputy *d, struct batch_report *report)
+static struct deputy_end run_deputy(struct deputy *d, struct batch_slot *s)
 {
 	struct err e = {0};
 	const int status = deputy_start(d, &e);
 	struct deputy_result o = deputy_result(d);
 	struct deputy_end end;
 
-	report->job = o.waiting_job;
+	s->job = o.waiting_job;
 	/* Its user has killed the waiting job, so --retry must not bring it back. */
 	if (o.start_signal)
 		return (struct deputy_end){.signal = o.start_signal};
 	if (status) {
-		report->lost = true;
-		snprintf(report->text, sizeof(report->text), "%s", e.text);
+		s->lost = true;
+		snprintf(s->text, sizeof(s->text), "%s", e.text);
 		return (struct deputy_end){.exit_status = status};
 	}
-	report->job = o.job;
+	s->job = o.job;
+	s->has_begun = true;
 	end = deputy_run(d);
 	o = deputy_result(d);
-	report->lost = o.is_lost || o.own_error;
-	if (report->lost)
-		snprintf(report->text, sizeof(report->text), "%s",
+	s->lost = o.is_lost || o.own_error;
+	if (s->lost)
+		snprintf(s->text, sizeof(s->text), "%s",
 			 o.is_lost && o.text ? o.text : "its deputy failed");
 	else if (o.output_error)
-		snprintf(report->text, sizeof(report->text), "cannot write its output: %s",
+		snprintf(s->text, sizeof(s->text), "cannot write its output: %s",
 			 strerror(-o.output_error));
 	return end;
 }
 
 static int run_line_in_child(const struct batch *b, const struct batch_line *l,
-			     struct batch_report *report)
+			     struct batch_slot *s)
 {
 	char *argv[BATCH_ARGC + 1];
 	struct run_opts opts = batch_line_options(b, l, argv);
@@ -131,20 +145,20 @@ static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 	int r = set_stdio(b, l);
 
 	if (r < 0) {
-		report->lost = true;
-		snprintf(report->text, sizeof(report->text), "cannot write to %.256s: %s", b->dir,
+		s->lost = true;
+		snprintf(s->text, sizeof(s->text), "cannot write to %.256s: %s", b->dir,
 			 strerror(-r));
 		return RUN_EXIT_FAILED;
 	}
 	opts.allowed = b->nodes;
-	opts.awaits_daemon = b->has_had_daemon ? &report->awaits_daemon : NULL;
+	opts.awaits_daemon = b->has_had_daemon ? &s->awaits_daemon : NULL;
 	d = deputy_new(&opts);
 	if (!d) {
-		report->lost = true;
-		snprintf(report->text, sizeof(report->text), "cannot start a job: out of memory");
+		s->lost = true;
+		snprintf(s->text, sizeof(s->text), "cannot start a job: out of memory");
 		return RUN_EXIT_FAILED;
 	}
-	end = run_deputy(d, report);
+	end = run_deputy(d, s);
 	deputy_free(d);
 	return deputy_end(&end);
 }
@@ -153,13 +167,12 @@ static int run_line_in_child(const struct batch *b, const struct batch_line *l,
 
 static int start_line(struct batch *b, struct batch_slot *s, struct batch_line *l)
 {
-	struct batch_report *report = &b->reports[s - b->slots];
 	/* In a process group of its own, the child does not get the ^C that is for the parent. */
 	const struct child_setup setup = {
 		.own_group = true, .dies_with_parent = true, .unblock_signals = true};
 	pid_t pid;
 
-	*report = (struct batch_report){0};
+	*s = (struct batch_slot){.line = l};
 	fflush(NULL);
 	pid = child_fork(&setup, NULL);
 	if (pid < 0)
@@ -167,13 +180,12 @@ static int start_line(struct batch *b, struct batch_slot *s, struct batch_line *
 	if (pid == 0) {
 		/* Let the lock end with the parent, so that a rerun after a kill need not wait. */
 		fd_close(b->state_fd);
-		_exit(run_line_in_child(b, l, report));
+		_exit(run_line_in_child(b, l, s));
 	}
 	s->pid = pid;
-	s->line = l;
 	l->state = LINE_RUNNING;
 	l->tries++;
-	b->running++;
+	b->busy++;
 	return 0;
 }
 
@@ -200,7 +212,7 @@ static int fill_slots(struct batch *b, struct err *e)
 			return r;
 		r = start_line(b, &b->slots[i], l);
 		/* Out of processes: try again when a running job has ended. */
-		if (r == -EAGAIN && b->running)
+		if (r == -EAGAIN && b->busy)
 			break;
 		if (r < 0)
 			return err_sys(e, r, "cannot start line %zu", l->number);
@@ -208,12 +220,12 @@ static int fill_slots(struct batch *b, struct err *e)
 	return 0;
 }
 
-static void say_failure(struct batch *b, const struct batch_line *l, const struct batch_report *rep)
+static void say_failure(struct batch *b, const struct batch_line *l, const struct batch_slot *s)
 {
 	if (l->lost)
-		batch_say(b, "line %zu is lost: %s", l->number, rep->text);
-	else if (rep->text[0])
-		batch_say(b, "line %zu failed: %s", l->number, rep->text);
+		batch_say(b, "line %zu is lost: %s", l->number, s->text);
+	else if (s->text[0])
+		batch_say(b, "line %zu failed: %s", l->number, s->text);
 	else if (WIFSIGNALED(l->status))
 		batch_say(b, "line %zu was ended by signal %d (%s)", l->number, WTERMSIG(l->status),
 			  strsignal(WTERMSIG(l->status)));
@@ -230,18 +242,22 @@ static void end_jobs(struct batch *b, int sig)
 
 static int line_ended(struct batch *b, struct batch_slot *s, int status, struct err *e)
 {
-	const struct batch_report *rep = &b->reports[s - b->slots];
 	struct batch_line *l = s->line;
 	int r;
 
 	s->pid = 0;
-	b->running--;
+	b->busy--;
+	/* We have taken it out of the queue. */
+	if (b->stop_level && !s->has_begun && !s->lost && l->tries == 1) {
+		l->state = LINE_WAITING;
+		return 0;
+	}
 	l->status = status;
-	l->job = rep->job;
-	b->has_had_daemon |= rep->job != 0;
-	l->lost = rep->lost;
+	l->job = s->job;
+	b->has_had_daemon |= s->job != 0;
+	l->lost = s->lost;
 	if (l->lost && l->tries <= b->opts.retry && !b->stop_level) {
-		batch_say(b, "line %zu is started again: %s", l->number, rep->text);
+		batch_say(b, "line %zu is started again: %s", l->number, s->text);
 		l->state = LINE_WAITING;
 		b->next = (size_t)(l - b->lines) < b->next ? (size_t)(l - b->lines) : b->next;
 		return 0;
@@ -254,7 +270,7 @@ static int line_ended(struct batch *b, struct batch_slot *s, int status, struct 
 	b->failed++;
 	r = batch_output_line(b, l, e);
 	if (b->stop_level < 2)
-		say_failure(b, l, rep);
+		say_failure(b, l, s);
 	if (b->opts.fail_fast && b->stop_level < 2) {
 		b->stop_level = 2;
 		end_jobs(b, SIGTERM);
@@ -276,14 +292,43 @@ static int reap_deputies(struct batch *b, struct err *e)
 	return r;
 }
 
+static unsigned int count_running(const struct batch *b)
+{
+	unsigned int count = 0;
+
+	for (unsigned int i = 0; i < b->at_once; i++)
+		count += b->slots[i].pid && b->slots[i].has_begun;
+	return count;
+}
+
+/* Only mosixd knows which jobs still wait. A deputy may submit later, so each tick repeats this. */
+static void withdraw_waiting(const struct batch *b)
+{
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_SIGNAL_WAITING);
+	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
+	uint64_t deputies[BATCH_AT_ONCE_MAX];
+	struct err e;
+
+	q.has_signal = true;
+	q.signal = SIGTERM;
+	q.targets = deputies;
+	for (unsigned int i = 0; i < b->at_once; i++)
+		if (b->slots[i].pid && !b->slots[i].has_begun)
+			deputies[q.n_targets++] = (uint64_t)b->slots[i].pid;
+	if (q.n_targets)
+		(void)client_ask_once(&q, &reply, &e);
+}
+
 /* The first ^C lets the running jobs finish. A second ^C, or any other signal, ends them. */
 static void on_stop_signal(struct batch *b, int sig)
 {
 	b->signal = sig;
 	b->stop_level = sig == SIGINT && b->stop_level == 0 ? 1 : 2;
-	if (b->stop_level == 1 && b->running)
+	if (b->stop_level == 1)
+		withdraw_waiting(b);
+	if (b->stop_level == 1 && count_running(b))
 		batch_say(b, "no more lines are started; %u still run (^C again ends them)",
-			  b->running);
+			  count_running(b));
 	if (b->stop_level == 2)
 		end_jobs(b, SIGTERM);
 }
@@ -302,7 +347,7 @@ static void tell_of_waiting(struct batch *b)
 	bool awaits_daemon = false;
 
 	for (unsigned int i = 0; i < b->at_once; i++)
-		awaits_daemon |= b->slots[i].pid && b->reports[i].awaits_daemon;
+		awaits_daemon |= b->slots[i].pid && b->slots[i].awaits_daemon;
 	if (awaits_daemon && !b->awaits_daemon)
 		batch_say(b, "waiting for mosixd, which has stopped on this node");
 	b->awaits_daemon = awaits_daemon;
@@ -315,10 +360,12 @@ static int run_until_done(struct batch *b, const sigset_t *set, struct err *e)
 
 	while (r == 0) {
 		r = fill_slots(b, e);
-		if (r < 0 || (!b->running && (b->stop_level || !next_line(b))))
+		if (r < 0 || (!b->busy && (b->stop_level || !next_line(b))))
 			break;
 		tell_of_waiting(b);
-		batch_progress(b, false);
+		if (b->stop_level == 1)
+			withdraw_waiting(b);
+		batch_progress(b, count_running(b));
 		wait_signals(b, set);
 		r = reap_deputies(b, e);
 		if (b->stop_level == 2 && !ending)
@@ -335,6 +382,11 @@ int batch_run(struct batch *b, struct err *e)
 	sigset_t set;
 	int r;
 
+	b->slots = mmap(NULL, b->at_once * sizeof(*b->slots), PROT_READ | PROT_WRITE,
+			/* cppcheck-suppress invalidFunctionArg ; there is no file */
+			MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (b->slots == MAP_FAILED)
+		return err_sys(e, -errno, "cannot prepare for %u jobs", b->at_once);
 	sigemptyset(&set);
 	for (size_t i = 0; i < ARRAY_SIZE(asked); i++)
 		sigaddset(&set, asked[i]);
@@ -345,27 +397,7 @@ int batch_run(struct batch *b, struct err *e)
 		end_jobs(b, SIGKILL);
 		while (wait(NULL) > 0)
 			;
-		return r;
 	}
-	return batch_output_rest(b, e);
-}
-
-int batch_run_init(struct batch *b, struct err *e)
-{
-	b->slots = calloc(b->at_once, sizeof(*b->slots));
-	b->reports = mmap(NULL, b->at_once * sizeof(*b->reports), PROT_READ | PROT_WRITE,
-			  /* cppcheck-suppress invalidFunctionArg ; there is no file */
-			  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (!b->slots || b->reports == MAP_FAILED) {
-		b->reports = NULL;
-		return err_sys(e, -ENOMEM, "cannot prepare for %u jobs", b->at_once);
-	}
-	return 0;
-}
-
-void batch_run_done(struct batch *b)
-{
-	free(b->slots);
-	if (b->reports)
-		munmap(b->reports, b->at_once * sizeof(*b->reports));
+	munmap(b->slots, b->at_once * sizeof(*b->slots));
+	return r < 0 ? r : batch_output_rest(b, e);
 }

@@ -91,16 +91,11 @@ static int take_result(struct submission *s, const struct chan_frame *f)
 	_cleanup_(msg_freep) Mosix__JobStartResult *m =
 		msg_unpack(&mosix__job_start_result__descriptor, f->body, f->len);
 	struct batch_line *l;
-	uint64_t index;
 	struct err e;
 
-	/* A mosixd without a queue refuses the first line, and knows no serials. */
-	if (!m || (!m->has_serial && s->queued))
+	if (!m || m->serial >= s->next || s->b->lines[m->serial].state != LINE_SENT)
 		return -EPROTO;
-	index = m->has_serial ? m->serial : s->next - 1;
-	if (index >= s->next || s->b->lines[index].state != LINE_SENT)
-		return -EPROTO;
-	l = &s->b->lines[index];
+	l = &s->b->lines[m->serial];
 	s->unanswered--;
 	if (m->error) {
 		l->state = LINE_WAITING;

@@ -42,7 +42,6 @@ fuzz_targets = {
   'sbatch': [['../../cli/slurm/directives.c', '../../cli/slurm/values.c'], [dep_cli]],
   'session': [[], [dep_daemon]],
   'shared_file': [[], [dep_ckpt_worker]],
-  'shell_line': [['../../cli/batch/shell_line.c'], [dep_common]],
   'swf': [[], [dep_sim]],
   'trail': [[], [dep_mfs_srv]],
   'unread_input': [[], [dep_ckpt]],

@@ -34,7 +34,7 @@ inner_jobs() {
 	array=$(here env OMP_NUM_THREADS=1 mosix-run --array 8 --spread -o out-%a sh -c 'mosix-batch show; mosix-batch -q show')
 	ends_with 0 "$array"
 	assert_eq "$(here xargs -L 1 -a out-8)" $'job 8 1 1\njob 1 1'
-	assert_eq "$(here env MOSIX_INDEX=5 mosix-batch show | xargs)" 5
+	assert_eq "$(here env MOSIX_INDEX=5 mosix-batch show | xargs)" "job 5 1"
 }
 step "a job that another one submits lacks its variables, but the lines of a plain mosix-batch keep them" inner_jobs
 

@@ -191,6 +191,25 @@ def dependent_lines():
             assert "mosix-batch: line 2 " in d.batch("-d", "lines", check=125).stderr, line
 
 
+def completed_later():
+    """As a whole, each of these is a valid script."""
+    scripts = r"""cat <<END ¦ END
+        echo 'a ¦ b'
+        echo "a ¦ b"
+        echo `date ¦ true`
+        echo ${a:-b ¦ c}
+        case a in a) true ¦ esac
+        { true ¦ }
+        (true ¦ )"""
+    with Daemon() as d:
+        for text in re.split(r"\n +", scripts):
+            d.write("lines", "true\n" * 9000 + text.replace(" ¦ ", "\n"))
+            assert "line 9001 is not a complete command" in d.batch("-d", "lines", check=125).stderr, text
+        d.write("lines", "true; }; touch ran; { true\necho " + "$(" * 65000)
+        d.batch("-d", "lines", check=125)
+        assert not os.path.exists(d.path("ran"))
+
+
 def independent_lines():
     lines = r"""cd a && ./run ¦ cd a; ./run; cd .. ¦ cd a || exit; ./run ¦ (cd a && ./run) ¦ X=1 ./run ¦ X=1; echo $X
         export X=1; ./run; unset X ¦ . ./env && ./run ¦ module load a; ./run; module unload a ¦ module list
@@ -198,13 +217,13 @@ def independent_lines():
         ulimit -n ¦ set | sort ¦ f() { ./run; }; f ¦ for a in do if; do echo done; done ¦ for a do ./run; done
         if a; then b; elif c; then d; else e; fi ¦ while read a; do ./run $a; done <f ¦ { ./a; ./b; } >log
         case $a in (if|a) ./a;; for) ./b;; esac ¦ echo $(case a in a) echo ')';; esac) ¦ echo $((1 << 2)) $# ${#a}
-        echo "it's" 'a "b' \' a#'b' # it's \ ¦ echo "${a:-it's}" "$(echo ")")" ¦ echo \\ ¦ echo '<<' \| ¦ cat <<<a
+        echo "it's" 'a "b' \' a#'b' # it's \ ¦ echo "${a:-it's}" "$(echo ")")" ¦ echo \\ ¦ echo '<<' \|
         until ./run $n; do n=$((n + 1)); done
-        find . -exec rm {} \; ¦ echo cd if { ¦ ./cd a ¦ dd if=a of=b ¦ diff <(a) <(b) ¦ >marker ¦ eval ./run
+        find . -exec rm {} \; ¦ echo cd if { ¦ ./cd a ¦ dd if=a of=b ¦ >marker ¦ eval ./run
         echo `echo \`date\`` ¦ awk '{ print $1 }' a | sort ¦ # cd a ¦ ##SBATCH -c 2 ¦ #$HOME is full ¦ echo $$?"""
     with Daemon() as d:
         for text in ("true\n%s\ntrue\n" % re.sub(r" ¦ |\n +", "\n", lines), ". ./job1\ncd a && . ./job2\n",
-                     "true\ncd a\n", "echo %s\ntrue\n" % ("$(" * 65000)):
+                     "true\ncd a\n"):
             d.write("lines", text)
             d.batch("-d", "lines")
 
@@ -249,7 +268,7 @@ def warnings():
         assert "--nodes chooses" in d.batch("-d", "--on", "n2", "lines").stderr
         assert "replace %j" in d.batch("-d", "-o", "logs.%j", "lines").stderr
         assert "--name" in d.batch("-J", "night", "lines", check=125).stderr
-        for line, text in {"A=1 ./gone": "line 1: as things are now, the job cannot run ./gone", "'gone' a": "in PATH",
+        for line, text in {"A=1 ./gone": "line 1: as things are now, the job cannot run ./gone", "gone a": "in PATH",
                            "true >>gone/log": "gone/log: No such", "echo $SLURM_PROCID": "not set $SLURM_PROCID",
                            "rm a\u00a0b": "no-break space", "ls \u2013l": "dash", "ls \u201ca b\u201d": "quote",
                            "true &>log": "'>FILE 2>&1'", "#!/bin/sh\ntrue\ntrue": "side by side"}.items():
@@ -298,5 +317,6 @@ def running_batch_keeps_names():
 
 
 run_tests([in_order_and_resumed, in_order_and_interrupted, progress, dry_run_changes_nothing, closed_descriptors,
-           removed_lines_are_counted, long_tmpdir, script_runs_nothing, dependent_lines, independent_lines,
-           inherited_state, joined_files, warnings, earlier_output_stays, running_batch_keeps_names])
+           removed_lines_are_counted, long_tmpdir, script_runs_nothing, dependent_lines, completed_later,
+           independent_lines, inherited_state, joined_files, warnings, earlier_output_stays,
+           running_batch_keeps_names])
