@@ -460,8 +460,10 @@ static void tell_stop(const struct guest *g)
 static void on_main_status(struct guest *g, int status)
 {
 	life.status = (uint32_t)status;
-	if (status & INIT_ORPHANS && g->copy.spec->automatic) {
+	if (status & INIT_ORPHANS) {
 		g->copy.stopped = false;
+		if (!job_spec_shares_memory(g->copy.spec) || g->copy.spec->detach)
+			return; /* only a family's deputies hand a job over */
 		tell_offsets(g);
 		(void)streams_flush(g->streams);
 		streams_tell_deputy(g->streams, LINK_ORPHANS, status & ~INIT_ORPHANS);

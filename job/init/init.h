@@ -57,7 +57,7 @@ struct init_state {
 	uint32_t status; /* wait(2) status: exited, killed, stopped or continued */
 };
 
-/* In the status of an automatic child: the main process has ended so, but the job goes on. */
+/* In a status: the main process has ended so, but the job goes on. */
 #define INIT_ORPHANS 0x10000
 
 #define INIT_FILES_MAX (2 + LINK_EXTRA_MAX)

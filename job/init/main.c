@@ -92,7 +92,7 @@ static _Noreturn void end_job(bool has_others)
 	_exit(0); /* the kernel kills the rest of the container */
 }
 
-/* The parent of an automatic child must not wait for what that leaves running. */
+/* The caller of an automatic child or of mosix-make must not wait for what that leaves running. */
 static void report_orphans(void)
 {
 	if (report.state.status & INIT_ORPHANS || (job.parent && !has_lost_placeholder))
@@ -259,7 +259,7 @@ static void on_signal(const siginfo_t *si)
 			end_job(false);
 		if (ended && si->si_signo == SIGALRM && !job.wait_all)
 			on_grace_over();
-		if (ended && job.automatic)
+		if (ended && (job.automatic || job.wait_all))
 			report_orphans();
 		/* Somebody has killed the placeholder just as it learnt the status. */
 		if (!has_others && sigpending(&pending) == 0 &&
