@@ -228,6 +228,7 @@ helper_pids() { lab sh "$1" pgrep -x 'mosix-(mfs|mfsd|relay|holder)'; }
 # counter NAME OPTION...: starts payload/ledger.py as a detached job, in a directory of its own
 counter() {
 	job_dir "$1"
+	lab sh -u alice n1 touch "work/$1/out"
 	lab sh -u alice n1 env -C "work/$1" mosix-run -d -J "$1" -o out "${@:2}" ../../payload/ledger.py 4 >"$test_tmp/$1"
 	job_goes_on "$1"
 }
@@ -246,6 +247,9 @@ jobs_of_all_kinds() {
 	alice mosix-run -d -J locker -n n2 --on-end 'echo unlocked >>ends' \
 		flock lock sh -c 'touch locked; until [ -e go ]; do sleep 0.1; done' >"$test_tmp/locker"
 	wait_for 20 alice test -e locked
+	alice sh -c 'echo removed >input'
+	alice mosix-run -d -n n2 sh -c 'exec 3<input; : >opened; while [ -e input ]; do sleep 0.1; done; cat <&3 >>ends'
+	wait_for 20 alice test -e opened
 	job_dir attached
 	job_start attached -n n2 -- 'sh -c "until [ -e ../across/go ]; do sleep 0.1; done"'
 }
@@ -289,7 +293,8 @@ prepared() { # COMMAND...
 	alice mosix-run -q -d -J tasks --array 1-2 sh -c 'echo task >>ends'
 	alice touch go
 	assert_status 0 wait $!
-	assert_match "$(<"$test_tmp/said")" 'ready; parked jobs: 4, waiting jobs: 2'
+	assert_match "$(<"$test_tmp/said")" 'ready; parked jobs: 5, waiting jobs: 2'
+	alice rm input # only its holder has it now
 	job_wait attached 20
 }
 
@@ -331,7 +336,7 @@ goes_on() {
 	alice mosixctl wait "$(<"$test_tmp/locker")"
 	wait_for 60 ran_once
 }
-ran_once() { assert_eq "$(alice sort ends | xargs)" "ended next task task unlocked"; }
+ran_once() { assert_eq "$(alice sort ends | xargs)" "ended next removed task task unlocked"; }
 
 # across PACKAGE COMMAND...: the steps of the manual
 across() {
@@ -359,6 +364,16 @@ admins_drain_stays() {
 	is_drained n2
 	lab sh n1 mosixctl undrain n2
 }
+
+node_down_is_named() {
+	lab stop n2
+	wait_for 30 is_gone n2
+	assert_match "$(assert_status 1 lab sh n1 mosixctl upgrade 2>&1)" 'do not answer.*: 2'
+	lab sh n1 mosixctl upgrade end
+	lab start n2
+	wait_for 30 alice mosix-run -n n2 true
+}
+is_gone() { [[ $(see n1 "$1") =~ left|dead ]]; }
 
 attached_starts_first() {
 	local first
@@ -431,6 +446,7 @@ try "a checkpoint from before the upgrade is restored, and the job moves" series
 needed "the nodes seem to have another protocol" pretended
 across /root/new.deb mosixctl upgrade
 try "a node that was drained before an upgrade stays so" admins_drain_stays
+try "an upgrade names a node that is down, and ends without it" node_down_is_named
 try "an upgrade lets a waiting job that is not detached start first" attached_starts_first
 try "/mfs is there after a boot, and stays when mosixd is restarted or stopped" booted
 try "removing the package from a node moves its guest away" removed
