@@ -23,7 +23,8 @@ A checkpoint is compressed and encrypted, except for its header, which names the
 user. The file gets its name only when it is complete. A checkpoint fails rather than use the last 256 MiB of a
 disk (less of a small one), but it does not know your quota.
 
-The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, but ordinary file locks do not. A job that
+The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for ordinary file locks. So does
+any connection to a program at home, such as a database. A job that
 is away from home cannot be saved to a file below _/mfs_. *mosix-spread*(7) covers the checkpoint of a family.
 
 If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. *mosixctl ps* at its home calls
@@ -58,7 +59,8 @@ missing, root can copy it from another node.
 
 # RECOVERY
 
-With *--recover*, home restores the job by itself if the job's node stays unreachable. A job without a checkpoint is
+With *--recover*, home restores the job by itself if the job's node stays unreachable. If home itself
+is down, the job goes on only when home is back. A job without a checkpoint is
 lost. A job that has ended on that node, but could not tell its home, runs again from its last checkpoint.
 
 A recovery waits while no node suits the job, or while home's disk is full. *mosixctl explain* says so. End the wait
@@ -109,30 +111,30 @@ In these cases the restore warns instead of cutting, and the job's lines may app
 - The job has a new home, or the file is on NFS, ZFS, overlayfs or a subvolume of btrfs. The warning then names only
   open files.
 
-To get such a file as it was, move it away before the restore. That works if the job has opened the file itself, and
-the checkpoint holds it.
+To get such a file as it was, rename it, and the restore puts back the saved one. That does not work for a file that
+the checkpoint lacks, or that the job has inherited, as by a redirection.
 
 After a power cut at home, files may lack data from before the checkpoint, unless the job had called
-*fsync*(2). A file that changed in home's last seconds is cut only with *--roll-back*.
+*fsync*(2). If a file changed just before the power failed, the restore cuts it only with *--roll-back*.
 
 ## Copies
 
 The job may write over what is newer than its checkpoint. So the restore first copies the job's files that have
-changed since, and all in a directory that the job has made, removed or renamed since. Without room for the
+changed since. If the job has made, removed or renamed a directory since, it copies all that is there now. Without room for the
 copies it fails, unless you give *--overwrite*.
 
 The copy of an open file is _.NAME.later-N_ beside it. Other copies go to the directory _.mosix-later-N_ beside the
 checkpoint. Keep the checkpoints out of a tree that the job reads as a whole, and mind that a job like
 *rsync --delete* may remove hidden files. Remove the copies when you have checked the results.
 
-The restore makes no copy of these files:
+Copy important results yourself before a restore, because it makes no copy of these files:
 
 - a file that the job had yet to write;
 - on NFS and at a new home, any file that is not in the checkpoint;
 - a file that the job wrote only before its first checkpoint, if it is hidden or empty, if another job has
   written it too, or if it is not among the first 1,024 names below the working directories (temporary files
   do get a copy);
-- the job's older files, once it has written about 8,000;
+- the files that the job wrote first, if it has written more than about 8,000;
 - at home, sometimes the files in a directory that a forked process made just before it ended.
 
 ## Temporary files
@@ -178,7 +180,7 @@ _.mosix-JOB.new-home-ID_ in its working directory. That file keeps the old home 
 Remove it if the restore has failed and you expect the old home back.
 
 If the saved job was itself restored with *--new-home*, the jobs that it had replaced are killed too.
-So first check whether one of them has survived and come further.
+First check that none of them still runs and has made more progress.
 
 Remove the old home's checkpoints once the new home has saved the job.
 

@@ -75,9 +75,9 @@ Three kinds of write can fail after they have returned:
 - A network file system of the server may find a full disk only at *close*(2), which reports that.
 - Stores to a mapping fail when their pages are written back. *msync*(2) reports that.
 
-You get a warning that names the file. The job does not move, and *mosix-run* ends with 125 instead of 0,
-until a *write*(2) or *fsync*(2) has reported the error. On a network file system, *close*(2) counts too.
-After a failed store to a mapping, no call does. A job with *--nodes* also ends with 125 if one of its nodes
+You get a warning that names the file. Until a call has returned the error to the program, the job cannot move,
+and *mosix-run* would end with 125 instead of 0. Such calls are *write*(2), *fsync*(2) and, on a network file system,
+*close*(2). After a failed store to a mapping, this state is permanent. A job with *--nodes* also ends with 125 if one of its nodes
 dies before it has confirmed its writes.
 
 # LOCKS
@@ -95,8 +95,8 @@ lost a lock. For a detached job the warning is in the log of its home, and for o
 client.
 
 When a job closes a file, its *flock*(2) and open file description locks end before anybody hears from the job
-(see *Messages* above). A child of *--spread* that has brought the locked file from home may be heard a moment
-earlier. On a file that only root may write, another user's *fcntl*(2) lock may last until the file's last
+(see *Messages* above). Only if a child of *--spread* has inherited the locked file may its output or exit
+arrive just before that. On a file that only root may write, another user's *fcntl*(2) lock may last until the file's last
 descriptor is closed; unlock it explicitly.
 
 ## Taking turns at one output
@@ -126,8 +126,8 @@ so others can write to the rest of the file. With locks it writes back groups of
 file whole pages. On a network file system, it may overwrite the data of a process on the server that opens
 the file later.
 
-Without locks, only the processes of one node can share a file's pages. So jobs come home when one maps a file
-that it and another node have open for writing. They also come when a program at home maps the file, if home has
+Without locks, only the processes of one node can share a file's pages. So if a job maps a file
+that it and a job on another node have open for writing, both come home. They also come when a program at home maps the file, if home has
 Linux 6.14 and ext4, XFS or btrfs. If a job cannot come, *mmap*(2) fails, and *mosix-run* says why.
 MAPPINGS in *mosix-mfs*(8) covers other homes, programs that are no jobs, and jobs with *--no-tether*.
 

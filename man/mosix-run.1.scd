@@ -12,7 +12,7 @@ mosix-run - run a program as a job that can move among the nodes of a cluster
 
 # DESCRIPTION
 
-*mosix-run* starts _PROGRAM_ as a job, which runs on the node where it costs least and may move. To your
+*mosix-run* starts _PROGRAM_ as a job, which runs on the node that has most room for it, and may move. To your
 shell, *mosix-run* looks like _PROGRAM_ itself. The job has your environment, directory, terminal and
 limits. On every node it sees the files of its _home_, the node on which you started it.
 
@@ -50,7 +50,7 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 *-m*, *--memory* _SIZE_
 	Start the job on a node with this much free memory, and reserve it. _SIZE_ is in MiB, or has a
 	unit, as in _512M_ or _1.5G_. If no node has it free, a job of the queue waits, and any other starts
-	with a warning.
+	with a warning. The job may use more, unless its node has *binding*.
 
 *--gpus* [_MODEL_:]_N_
 	Wait for _N_ free cards of NVIDIA or AMD on one node, as in *--gpus a100:2*. Implies *--queue* and
@@ -84,9 +84,9 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 	Save the job at this interval, such as _10m_ or _1h30m_. See *mosix-checkpoints*(7).
 
 *--restore* _FILE_
-	Start a new job from the checkpoint _FILE_. It keeps the saved job's network and ports, and
-	*--home*, *--spread*, *--home-shm* and *--renumber-files*. Give other options again, such as
-	*--checkpoint-every*.
+	Start a new job from the checkpoint _FILE_. It keeps the saved job's network, its ports, and
+	the options *--home*, *--spread*, *--home-shm* and *--renumber-files*. Repeat all other options: without
+	*--checkpoint-every*, the new job is not saved.
 
 ## Choose where the job runs
 
@@ -111,14 +111,14 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	With *-r*: if none of those nodes is available, start the job at home instead of failing.
 
 *-L*, *--lock*
-	Keep the job on the node where it starts.
+	Keep the job on the node where it starts. Programs on other nodes then do not notice its locks on
+	directories, and cannot share a mapped file with it.
 
 *--resident*
 	Let the job belong to the node where it starts. It has its home's files, but that node's host
 	name, loopback, ports and public devices, except GPUs. It can use all system calls.
 
-	The job is never moved, saved or parked, so a drain waits for its end. As with *--lock*, its locks on
-	directories and its shared mappings hold only on its node. If home's _/etc/hosts_ gives home a
+	The job is never moved, saved or parked, so a drain waits for its end. It has the limits of *--lock*. If home's _/etc/hosts_ gives home a
 	loopback address, the job finds the real one there.
 
 *--scratch*
@@ -183,8 +183,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 
 *--recover*
 	With *--checkpoint-every*: if the job's node dies, resume the job from its last checkpoint on another
-	node. The job is frozen while its home is unreachable for longer than the *grace* of
-	*mosixd.conf*(5). Implies *--detach*.
+	node. Only its home can do that, so the job waits while home is down. Implies *--detach*.
 
 *--checkpoint-file* _FILE_
 	Name the checkpoints _FILE_.1, _FILE_.2, and so on. _FILE_ itself is a link to the newest
@@ -202,8 +201,8 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	Files that the job has created since become _.NAME.later-N_.
 
 *--overwrite*
-	With *--restore* or *--recover*: keep no copies of the newer files that the job may write over,
-	and go on with a database that has changed.
+	With *--restore* or *--recover*: do not back up the files that have changed since the checkpoint,
+	and restore the job even if a database has changed.
 
 *--new-home*
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.
@@ -221,13 +220,13 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	Let the job share the network of its node, whatever _default_ in *mosixd.conf*(5) says.
 
 *-p*, *--publish* [[_ADDRESS_:]_HOME-PORT_:]_PORT_[*/tcp*|*/udp*]
-	Lead _HOME-PORT_ of this node to _PORT_ of the job, by default for TCP. Implies *--net*, and can be
+	Forward _HOME-PORT_ of this node to _PORT_ of the job, by default for TCP. Implies *--net*, and can be
 	repeated. Without _ADDRESS_, the port is open on all addresses of this node; write an IPv6 address in
 	brackets. Without _HOME-PORT_, the node chooses one, which *mosixctl ps* shows. Both ports may be ranges,
 	as in _7000-7009:8000-8009_. Only root can use a _HOME-PORT_ below 1024.
 
 *--home-port* _PORT_[,_PORT_...]
-	Lead the job's TCP connections to these ports of localhost to this node, as for a database or an
+	Forward the job's TCP connections to these ports of localhost to this node, as for a database or an
 	*ssh -L* tunnel. Such connections move with the job. Implies *--net*.
 
 *--replicas* _N_
@@ -249,7 +248,8 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	Give the job no descriptors above 2.
 
 *--no-tether*
-	Let the job use the loopback and unix sockets of whichever node it runs on, and signal only
+	Switch off the _tether_, which sends some of the job's system calls to its home. The job then uses the
+	loopback and unix sockets of whichever node it runs on, and can signal only
 	its own processes. A move then resets its CPU clocks, and changes the device and inode numbers of its
 	files. A program that installs a *seccomp*(2) listener needs this option, and gets EBUSY otherwise.
 
@@ -258,13 +258,14 @@ By default a job starts at home if the load there is low, and otherwise on the n
 
 *--home-shm*
 	Give the job the _/dev/shm_ of its home instead of its own. A program that shares files there needs
-	this. It is implied if the command, the directory, *--output* or *$TMPDIR* names _/dev/shm_, or the first
-	32 KiB of a shell script that the command runs.
+	this. It is implied if _/dev/shm_ appears in the command, the directory, *--output*, *$TMPDIR*, or the
+	first 32 KiB of the command's shell script.
 
 	Away from home, those files are as slow as any other, and a job that shares a mapping comes home.
 
 *--own-shm*
-	Give the job its own _/dev/shm_ even if the command names it, as for fast scratch files.
+	Give the job its own _/dev/shm_ even if the command names it, as for fast temporary files.
+	Remove them before the job ends, or they are copied to the _/dev/shm_ of the home.
 
 *--renumber-files*
 	Let the job be moved and restored although its open files then get other device or inode numbers. That
@@ -305,16 +306,18 @@ mosixctl explain "$b"       # what does it wait for?
 mosixctl wait "$b"
 ```
 
-A detached job of the queue outlives a logout and a reboot. Without *--output*, it writes to
+A detached job outlives your logout, and keeps its place in the queue across a reboot.
+Without *--output*, it writes to
 mosix-_JOB_.out in the current directory. Without *--detach*, *mosix-run* waits with the job.
 *mosix-batch*(1) queues many jobs at once, and *mosixctl*(1) controls them.
 
 A job reads its program and files when it starts, not when you submit it. You usually get a warning if
-its script has changed meanwhile; *--copy-script* prevents that. *mosix-run* ignores *#SBATCH* lines, and says
+its script has changed meanwhile. With *--copy-script*, it runs the script as you submitted it.
+*mosix-run* ignores *#SBATCH* lines, and says
 so. For such scripts, use *sbatch* (*mosix-slurm*(1)).
 
-Users take turns by their recent use. The priority orders your own jobs. A job may _park_ one with a lower
-priority, which is saved to disk and goes on when there is room again. A job with a negative priority also
+Users take turns by their recent use. The priority orders your own jobs. To make room for a job, MOSIX
+may _park_ one with a lower priority: it saves that job to disk, and resumes it later. A job with a negative priority also
 yields to other users. A positive priority goes before other users only if root has set it.
 
 Any job can run *mosixctl* and start detached jobs. These have the same home, and do not end with it. Only a
@@ -344,15 +347,15 @@ The program starts on one of the nodes, once the job has them all. It reaches th
 *mosix-rsh*(1), which Open MPI and MPICH use by themselves. *OMP_NUM_THREADS* is 1 unless you have set it.
 If one of the nodes dies, the whole job is lost. The nodes must reach each other's TCP ports 21000 to 21999.
 
-While the job waits, its nodes start few of the jobs behind it. Give your jobs a *--time-limit*, so
-that short ones can fill such gaps.
+While the job waits, the queue keeps nodes free for it. Give your jobs a *--time-limit*, so that short
+ones can run in such gaps.
 
 # DESCRIPTORS
 
 Pipes and redirections work as usual, and no byte is lost or doubled when the job moves. The job consumes
 only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. If another process
 reads the same input at the same time, *mosix-run* fails with a message; such readers need *--read-ahead*.
-It cannot tell if the input repeats itself, as tokens do.
+It cannot notice another reader of an input in which all bytes are alike.
 
 The job gets a file on standard input or output as a file. In these cases it gets a pipe instead, in which
 a seek fails with "Illegal seek":
@@ -368,7 +371,8 @@ program, and the reader takes no output for 2 seconds, the rest is dropped.
 
 A job that is not detached also inherits up to 249 descriptors above 2. Files and up to 32 pipes travel with
 it. A socket, a directory, a locked file, a file that is open for update, or the jobserver of *make*(1) keeps
-the job at home. If your options rule that out, the job goes without that descriptor, and *mosix-run* warns.
+the job at home. If your options do not let the job stay there, it starts without that descriptor, and
+*mosix-run* warns.
 
 # PROCESSES
 
@@ -428,8 +432,8 @@ FIREWALLS in *mosix-gateway*(8), and "Listens only on 127.0.0.1 or ::1" in *mosi
 Each replica is a job without input or terminal. A new connection goes to one that listens on all published
 ports; the more CPU time it can get, the more likely it is chosen. If no replica is ready, clients wait.
 
-*mosix-run* replaces each replica that ends, with a growing pause if it ran for less than 5 seconds. It gives up
-if none has run that long, and one cannot start or ends five times in a row.
+*mosix-run* replaces each replica that ends, with a growing pause if it ran for less than 5 seconds. Until
+one replica has run that long, a failed start or five exits in a row end the whole service.
 
 To replace a replica without a failed request, use *mosixctl kill*. The replica gets no new connections, and
 receives the signal when its clients have gone, or after 10 seconds.

@@ -72,7 +72,7 @@ A program starts on another node if it is worth the cost. That is so if:
 
 - its recent runs have used 50 ms of CPU time or more;
 - it is a well-known compiler or compressor;
-- two other runs of it, or of programs like it, are busy;
+- two other runs of it are busy, or two other scripts or tests that the same command has started;
 - or you have named it with *--send*.
 
 A running process leaves when it has computed for a moment. That covers subshells, R's *mclapply*, and
@@ -91,7 +91,8 @@ A process also stays at home if it:
 A child keeps its pipes, its inherited files, and its connections within home. So R's *makeCluster*, dask,
 Julia's workers and Python's *Manager* work as they are. All their data pass through home.
 
-A child comes home when it talks more than it computes, or needs something that only home can give. Examples
+A child comes home when it spends more time exchanging data than computing,
+or needs something that only home can give. Examples
 are System V IPC, named pipes, UDP on localhost, and a mapped file that somebody writes. It leaves again when the
 reason has gone. If it cannot come, *mosix-run* says why, and the call may wait.
 
@@ -115,8 +116,8 @@ open it after they have started
 A child may share an output file with its relatives, as in *xargs -P >out*. Each write then goes home, and stays
 whole up to 64 MiB. That takes a round trip, so a program that writes a lot is faster with a file of its own.
 
-On such a descriptor, locks, *pwrite*(2) and *mmap*(2) fail, and *lseek*(2) may. The child also cannot tell which
-file it is, so do not give it that file as input. After *>>* without *2>&1*, the child has the file itself.
+On such a descriptor, locks, *pwrite*(2) and *mmap*(2) fail, and *lseek*(2) may fail too. The child cannot detect
+that its input is also its output, so do not use one file for both. After *>>* without *2>&1*, the child has the file itself.
 
 # CHECKPOINTS
 
@@ -128,13 +129,13 @@ A checkpoint of the parent job holds the whole family, and *--restore* brings it
 of any member takes all of them back to the last checkpoint, or ends them if there is none yet.
 
 Each child goes to a file _FILE_*.child-*_ID_, and the family stands still until those are on disk. Copy them
-together with _FILE_. A later checkpoint to _FILE_ removes them, unless a copy whose name begins with _FILE_ needs them.
+together with _FILE_. The next checkpoint to _FILE_ deletes them, except those that a copy such as _FILE_.bak needs.
 
 A family cannot be saved while a command of MOSIX runs inside it, or with more than 512 children. Neither can it
 while two members share a deleted file, a named pipe or a writable mapping. The refusal names the cause.
 
-End the original job before you restore it, because Python's semaphores go back with the family. Other files in
-_/dev/shm_ go back only with *--roll-back*. System V semaphores and message queues do not go back. A family that
+End the original job first, because a restore resets the Python semaphores that it still uses. Other files in
+_/dev/shm_ are reset only with *--roll-back*, and System V semaphores and message queues never. A family that
 was restored with *--same-output* needs that option from then on.
 
 # LIMITS
@@ -143,7 +144,7 @@ was restored with *--same-output* needs that option from then on.
 - A family has no *--net* and no GPU, and is never parked.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
 - Send SIGKILL to a child from inside the job. From outside it hits the deputy, and the child's last output is lost.
-- _/proc_ shows a child only its own processes, and shows the parent job a deputy.
+- In a child, _/proc_ lists only its own processes. In the parent job, it lists the deputy in place of the child.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - On a node with other CPUs than home, _/proc/stat_ stands still, and _/sys_ shows no caches.
   *sched_getcpu*(3) and *nproc --all* include the CPUs of a larger node.

@@ -30,7 +30,7 @@ $ fg
 *Home*
 	The node on which a job was started. The job sees the files of its home wherever it runs.
 	The home must approve each move of the job. A job ends when its home goes down, unless it is
-	detached (see *mosixd*(8)).
+	detached and runs on another node (see *mosixd*(8)).
 
 *Guest*
 	A job that runs on a node other than its home.
@@ -38,6 +38,15 @@ $ fg
 *Deputy*
 	The *mosix-run* process at home, which represents the job to the shell. The job ends when
 	its deputy ends.
+
+*Detached job*
+	A job without a deputy (*mosix-run -d*). It outlives your logout.
+
+*Balancing*
+	MOSIX moves jobs by itself, to nodes with less load or more memory.
+
+*Parked job*
+	A job that is saved on its home's disk until there is room for it.
 
 *Move*
 	The transfer of a running job to another node. By default its memory is copied while it runs
@@ -74,7 +83,8 @@ Each job runs in its own container.
   When the job ends, its files there go to the _/dev/shm_ of the home. You are told if one must get another
   name or place. A job that is killed while it is parked loses these files.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
-- _/run_ is the job's own, so the job cannot talk to the daemons of the host. _/run/lock_ and
+- _/run_ is the job's own, so the job cannot reach the daemons whose sockets lie there.
+  _/run/lock_ and
   _/run/user/UID_ are those of the home.
 - The home answers lookups of users and groups, from whichever source it uses, such as LDAP.
   _doc/manual/nfs-and-ldap.md_ has the limits.
@@ -85,8 +95,8 @@ Each job runs in its own container.
 - A job without its own network reaches the servers on its home's loopback and unix sockets, such as a
   database or *ssh-agent*. *mosix-run* carries up to 200 such connections, and they move with the job. The
   server sees the process ID of *mosix-run*. As on a network, a write returns before its data arrive.
-- The job comes home instead if it is detached, sends datagrams, passes descriptors as *tmux* does, or
-  talks more than it computes. It also comes home to listen, to wait at a named pipe, to lock a directory, and to
+- To use such a server, the job moves home instead if it is detached, sends datagrams, passes descriptors as
+  *tmux* does, or spends more time on the connection than computing. Any job comes home to listen, to wait at a named pipe, to lock a directory, and to
   map a file that another node writes. *mosixctl explain* says why it came, and balancing then leaves it there
   for at least 10 minutes.
 - If the job cannot come home, *mosix-run* says so, and the call goes on where the job is. A job that you have
@@ -140,7 +150,7 @@ also to the log.
 :  A move or restore lets the output go on, and drops the echo that was held back.
 |  Has a stopped child
 :  After a move or restore, the parent gets SIGCHLD again, and *waitpid*(2) with WUNTRACED reports the
-   stop again. So balancing leaves such a job.
+   stop again. So balancing does not move such a job.
 |  Has a child that has just dumped core
 :  The child's status loses WCOREDUMP. The move warns.
 |  Watches a regular file with *epoll*(7), which is possible only away
@@ -167,8 +177,8 @@ also to the log.
 |  Compares them with *--no-tether*
 :  Away, it sees the node's numbers. All of home's disks are then one
    device, except that _/usr_, _/etc_ and _/opt_ may share a second. Inode numbers have 64 bits, which
-   JavaScript and *awk*(1) round. A move changes both, so balancing leaves a job that has a file open
-   for update, and other moves warn. Use *-h*.
+   JavaScript and *awk*(1) round. A move changes both, so balancing does not move a job that has a file
+   open for update, and other moves warn. Use *-h*.
 |  Runs *find -xdev*, or *rm*, *cp*, *du*, *rsync* or *tar* with *--one-file-system* (*-x*), with *--no-tether*
 :  If *mosix-run* finds such an option in its command, it keeps the job at home, or warns if you
    have named other nodes. If the program runs away from home, as from a script, it fails with
@@ -181,16 +191,15 @@ also to the log.
 :  The clock is that of its node, and the times come from home. *mosix-run* warns if the job starts on
    or moves to a node whose clock differs by two seconds or more.
 |  Is killed while its link is cut
-:  It runs until its node hears of that, which can be seconds after the link has returned. Home refuses
-   its changes, unless the cut lasts only a few seconds. A third node does not, if the cut is shorter
-   than the *grace* of *mosixd.conf*(5). So it can write over the files of a job that has taken its
+:  It runs until its node hears of that, which can be seconds after the link has returned. Its late writes
+   can reach home's files after a cut of a few seconds, and a third node's after one that is shorter than
+   the *grace* of *mosixd.conf*(5). So it can write over the files of a job that has taken its
    place; call *mosixctl wait* first.
 |  Needs a file system that home has mounted after the job's start
 :  At home, the job gets no later mount of _/mfs_ or of a single file. If its user cannot reach a
    new mount, the job does not get it before home mounts or unmounts something else. Away, the job
    misses later mounts and automounts below a directory in _same_trees_ (*mosixd.conf*(5)).
-   Until its next move, it can load libraries and follow links on a new mount or automount despite
-   *noexec* and *nosymfollow*; and a new mount below one with these flags has them too.
+   Until its next move, a new mount has the *noexec* and *nosymfollow* flags of the mount above it, not its own.
 |  Watches files with *inotify*(7)
 :  It gets events on every node. But away, it gets no event for opening or reading, and none at all
    unless home has the file on ext4, xfs, btrfs, f2fs or tmpfs; *mosix-run* warns of that. A new name
@@ -213,12 +222,12 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
 :  Away, the pipe does not reach home's processes, and the job does not come home for it.
    *mosix-run* warns, unless the job has made that pipe. Home's processes also miss a pipe that only
-   the job had open when it left. Balancing leaves such a job at home and other moves warn, unless
-   the job has one descriptor that only reads the pipe and one that only writes it.
+   the job had open when it left. Balancing keeps such a job at home, and other moves warn. Neither
+   happens if the job has opened the pipe twice, once to read and once to write.
 |  Uses System V semaphores, message queues or segments, or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs. *mosix-run* warns if
-   a program at home or another job of the user has the same key or name; it compares the job's first
-   eight about once a second. It also warns if the job leaves an object with a key. Use *-h*, and
+   a program at home or another job of the user has the same key or name. It checks only the job's first
+   eight, about once a second. It also warns if the job leaves an object with a key. Use *-h*, and
    *--home-shm* for named semaphores.
 |  Asks a name server on loopback
 :  Away, the node's own name server answers, if it has one.
@@ -236,8 +245,8 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
    PostgreSQL would run twice and lose rows. The warning of its System V key comes only afterwards.
 |  Signals a process outside the job
 :  Only *kill*(2) with the ID of one process reaches the home; a signal to a process group or
-   through a pidfd does not. The call misses the processes that another job starts after its first
-   130,000.
+   through a pidfd does not. The call reaches only the first 130,000 processes that another job
+   has started.
 |  Relies on unique PIDs
 :  Two jobs of one home can have the same PID if one outgrows its block (see Fixed numbers) or is
    restored, or if home starts a million processes while they run. A call may then miss its process,
@@ -251,8 +260,8 @@ WHAT A JOB SEES covers _/dev/shm_, and a job that calls a server of its home but
    *mkdir*(1). Append to a file instead.
 |  Ignores the count that *write*(2) returns
 :  A move, freeze or checkpoint can cut a write short that waits at a pipe, socket or terminal, as a
-   stop signal does. That concerns *writev*(2), programs with a *seccomp*(2) filter, and calls that
-   no dynamically linked 64-bit glibc makes. Any other write goes on. If the reader of a unix socket
+   stop signal does. That concerns *writev*(2), programs with a *seccomp*(2) filter, and programs without
+   the shared 64-bit glibc. Any other write goes on. If the reader of a unix socket
    then calls *shutdown*(2) with SHUT_RD, that write ends only when the reader closes the socket.
 |  Draws X11 windows
 :  They may show wrong pixels. Use *-h*, which by default gives the job home's System V IPC.
@@ -379,9 +388,9 @@ obstacles beforehand. Locks usually move with the job, and are never free meanwh
 |  A debugger, its own namespaces, *linux32* or *setarch*
 :  Run it without them.
 
-A checkpoint or parking has the same obstacles. It is also refused for any connection to a program at home.
+*mosix-checkpoints*(7) says which of these prevent a checkpoint.
 
-Balancing leaves a job that listens without *--net*, so that its clients find it. *mosixctl migrate*, a drain or a
+Balancing does not move a job that listens without *--net*, so that its clients find it. *mosixctl migrate*, a drain or a
 shortage of memory moves it with a warning.
 
 ## The job does not move: What the destination needs
@@ -415,10 +424,10 @@ shortage of memory moves it with a warning.
    either. To lift these rules, name nodes (even as *--on all*) or set *any_cpu* in
    home's *mosixd.conf*(5).
 |  Fits only on a node with a lesser CPU
-:  It takes that CPU if no other node has its memory or CPUs, or if home is drained and no other
+:  It starts there only if no other node is large enough, or if home is drained and no other
    node can take it. A queued job waits for a node that is busy or down, but not for a drained or
-   blocked one. A node's whole memory counts here, including what the system and other programs use.
-   So a job that declares nearly all of it may wait for ever; *mosixctl explain* then names the node
+   blocked one. A job that declares nearly all the memory of a suitable node
+   may wait for ever, because the system uses a part of it; *mosixctl explain* then names the node
    that it avoids.
 
 ## The job is slower: Files away from home
@@ -466,8 +475,8 @@ shortage of memory moves it with a warning.
 MOSIX needs Linux 6.7 or newer on x86-64, control groups v2, and *criu*(8) 4.1 or 4.2.
 _doc/manual/versions.md_ says which criu each kernel needs, and what newer versions add.
 
-All nodes that have the cluster key trust each other: root on one node is root on all of them. Each
-user must have the same user ID on every node.
+All nodes that have the cluster key trust each other: root on one node is root on all of them. A
+user needs an account only at home. Where the user has one on several nodes, it must have the same user ID.
 
 The nodes reach each other only over IPv4. Jobs can use IPv6 too.
 

@@ -195,8 +195,8 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 	is unknown, 127 if there is no such job, and 3 if no daemon runs on this node. A job's result
 	stays available for a week.
 
-	*--name* without *--waiting* also covers the jobs that *ps --ended* lists, so give each run a
-	name of its own. If no job has the name, the status is 127. The other options choose only jobs
+	Without *--waiting*, *--name* also counts the jobs of that name that have ended in the last week. So an
+	old failure makes it fail: use a new name for each run. If no job has the name, the status is 127. The other options choose only jobs
 	that have not ended.
 
 	*wait* also prints the _notices_ of a detached job: the warnings that *mosix-run*(1) would have
@@ -248,7 +248,7 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 
 *metrics* [*--openmetrics*]
 	Print this node's metrics in the Prometheus text format, ending with *# EOF*.
-	_doc/manual/metrics.md_ lists them, and says how Prometheus fetches them.
+	_doc/manual/metrics.md_ lists them.
 
 ## Setting up
 
@@ -293,7 +293,7 @@ Only root can use *init*, *join*, *leave*, *check* and *invite*.
 	Print a token that lets one machine *join* the cluster. The token works once, and expires
 	after an hour or when *mosixd* restarts. Keep it secret: whoever uses it first gets the key,
 	and with it root access to all nodes. _NAME_ and _ADDRESS_ identify the joining machine, if
-	you know them. If this node is its own only seed, the command adds the current nodes and the
+	you know them. If _seeds_ lists only this node, the command adds the current nodes and the
 	joining machine to its seeds.
 
 *invite* *--print-key* [_NAME_ [_ADDRESS_]]

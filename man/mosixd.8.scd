@@ -48,7 +48,7 @@ no job can start or move on that node, and no job's end is reported.
 When a node reboots or loses power, its jobs end if they have a terminal or a waiting *mosix-run*.
 Its detached jobs (*mosix-run -d*) survive if they run on other nodes. They block as soon as they
 need the node's files, and continue with their files still open when it returns. Running *mosixctl
-drain* before a reboot therefore saves all detached jobs, and lists the other jobs that would end. It
+drain* before a reboot therefore moves the detached jobs away, and lists the jobs that would end. It
 waits for the end of resident jobs that run on the node itself.
 
 If the home has lost power, those jobs may have lost their last writes (*mosix-consistency*(7)). A
@@ -89,7 +89,7 @@ meantime, jobs on both sides keep running, and their output and signals are queu
 only if its home or the node where it runs is lost.
 
 A node that answers nobody becomes suspect, and within 10 seconds dead. _grace_ in *mosixd.conf*(5)
-sets how long jobs outlive a dead node; detached jobs wait for a week. A node that comes back counts
+sets how long jobs outlive a dead node. A node that comes back counts
 as alive at once.
 
 If a node loses contact with a job's home late in a move, its copy stays frozen until it learns the
