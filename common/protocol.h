@@ -6,10 +6,16 @@
  *
  * Raise the number in a release that changes any message. A release that keeps it can replace the
  * programs of another under running jobs. Stored data has versions of its own.
+ *
+ * Gossip keeps its format across numbers: a refused node must still count as alive, or its jobs
+ * would be given up while they run.
  */
 #ifndef MOSIX_COMMON_PROTOCOL_H
 #define MOSIX_COMMON_PROTOCOL_H
 
 #define MOSIX_PROTOCOL 2
+
+/* Ends the message of such a refusal. */
+#define PROTOCOL_REMEDY "bring all nodes to one release with 'mosixctl upgrade'"
 
 #endif

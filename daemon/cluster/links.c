@@ -48,6 +48,7 @@ bool link_is_wanted(const struct node *n)
 bool link_can_be_made(const struct node *n)
 {
 	return !n->d->full_mesh && !n->self && node_is_known(n) && gossip_io_is_alive(n) &&
+	       !node_is_refused(n) &&
 	       (!n->link.failed_ms || clock_ms() - n->link.failed_ms >= FAILED_MS);
 }
 

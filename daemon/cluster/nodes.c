@@ -312,6 +312,16 @@ bool node_is_reachable(const struct node *n)
 	return node_is_linked(n) || (n && link_can_be_made(n));
 }
 
+bool node_is_refused(const struct node *n)
+{
+	uint32_t incarnation;
+
+	if (!n->was_refused)
+		return false;
+	(void)gossip_io_state(n, &incarnation);
+	return incarnation == n->refused_incarnation;
+}
+
 bool node_is_linked(const struct node *n)
 {
 	return n && node_is_known(n) && (n->self || n->peer);

@@ -52,6 +52,8 @@ struct node {
 	/* Its last known version of MOSIX; "" = none. Use node_version(). */
 	char version[CARD_VERSION_MAX + 1];
 	uint32_t version_incarnation; /* the last one for which gossip has brought the version */
+	uint32_t refused_incarnation; /* this and the next: see node_is_refused() */
+	bool was_refused;
 	Mosix__Load load;
 	int64_t load_usec; /* when load was received */
 	/* How much its clock differs from ours at least; a slow link lowers these figures. */
@@ -97,6 +99,8 @@ struct node *nodes_find_text(struct mosixd *d, const char *text);
  * get a link on demand.
  */
 bool node_is_reachable(const struct node *n);
+/* Returns true if @n has shown another MOSIX_PROTOCOL, and has not restarted since. */
+bool node_is_refused(const struct node *n);
 /* Returns true if @n is this node or has a link. */
 bool node_is_linked(const struct node *n);
 /* Returns the epoch of the link that would carry a message sent now. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Runs one link to another daemon: the TLS handshake, a Hello in each direction, then messages and
- * a Ping with the load each second. Refuses a peer whose protocol version, number or address does
+ * a Ping with the load each second. Refuses a peer whose protocol, number or address does
  * not fit, and keeps only one link if both sides dial at once. Silence or any error drops the link,
  * and the dialling side retries.
  */
@@ -22,6 +22,7 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/second_tick.h"
@@ -34,8 +35,7 @@
 #include "daemon/cluster/peer_clocks.h"
 #include "proto/messages.h"
 
-#define PEER_VERSION_MIN 1
-#define PEER_VERSION_MAX 1
+#define OWN_PROTOCOL TEST_NUMBER("peer/protocol", MOSIX_PROTOCOL)
 #define PEER_IDENTITY "peer"
 #define HELLO_SECONDS 5.0
 #define STALLED_SECONDS 2
@@ -171,18 +171,26 @@ static void take_times(struct node *n, uint64_t time_ms, uint64_t behind_ms)
 	n->behind_ms = (int64_t)MIN(behind_ms, INT64_MAX);
 }
 
-static void peer_send_hello(struct conn *c)
+static void peer_send_hello(struct peer *p)
 {
-	struct peer *p = c->owner;
 	Mosix__Hello m = MOSIX__HELLO__INIT;
 
 	m.has_version_min = m.has_version_max = true;
-	m.version_min = PEER_VERSION_MIN;
-	m.version_max = PEER_VERSION_MAX;
+	m.version_min = m.version_max = (uint32_t)OWN_PROTOCOL;
 	m.info = p->d->own_info;
 	m.has_time_ms = true;
 	m.time_ms = wall_ms();
-	conn_send(c, MOSIX__MSG_TYPE__MSG_HELLO, &m.base, -1);
+	conn_send(p->conn, MOSIX__MSG_TYPE__MSG_HELLO, &m.base, -1);
+	chan_write(p->conn->chan); /* a refusal may follow at once */
+}
+
+/* The dialler speaks second, so that neither side can hang up before the other knows why. */
+static void peer_on_ready(struct conn *c)
+{
+	struct peer *p = c->owner;
+
+	if (!p->dialled)
+		peer_send_hello(p);
 }
 
 static void peer_send_ping(struct peer *p)
@@ -270,15 +278,27 @@ static int hello_check_node(struct peer *p, uint32_t number, struct err *e)
 	return 0;
 }
 
+static int refuse_protocol(struct peer *p, const char *version, struct err *e)
+{
+	struct node *n = p->node ? p->node : nodes_find_addr(p->d, p->addr);
+
+	if (n && !n->self && !n->peer) {
+		node_take_version(n, version);
+		n->was_refused = true;
+		(void)gossip_io_state(n, &n->refused_incarnation);
+	}
+	return err_set(e, -EPROTO,
+		       "it has MOSIX %s, which cannot work with the %s of %s; " PROTOCOL_REMEDY,
+		       version && is_version_valid(version) ? version : "of an unknown release",
+		       p->d->own_info->version, node_title(p->d, p->d->config.self));
+}
+
 static int hello_check(struct peer *p, const Mosix__Hello *m, struct err *e)
 {
-	if (m->version_min > PEER_VERSION_MAX || m->version_max < PEER_VERSION_MIN)
-		return err_set(e, -EPROTO,
-			       "it speaks versions %u to %u of the protocol, this node %u to %u: "
-			       "install the same MOSIX on both",
-			       m->version_min, m->version_max, PEER_VERSION_MIN, PEER_VERSION_MAX);
 	if (!m->info)
 		return err_set(e, -EPROTO, "its Hello lacks the node's description");
+	if (m->version_min != OWN_PROTOCOL)
+		return refuse_protocol(p, m->info->version, e);
 	return hello_check_node(p, m->info->node, e);
 }
 
@@ -293,6 +313,7 @@ static void peer_went_up(struct peer *p, Mosix__Hello *m)
 	n->peer = p;
 	n->link_epoch++;
 	n->link_problem[0] = '\0';
+	n->was_refused = false;
 	msg_free(n->info);
 	n->info = steal_ptr(m->info);
 	node_take_version(n, n->info->version);
@@ -314,6 +335,8 @@ static int peer_on_hello(struct peer *p, const struct chan_frame *f)
 	m = msg_unpack(&mosix__hello__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
+	if (p->dialled)
+		peer_send_hello(p);
 	if (hello_check(p, m, &e) < 0) {
 		peer_refuse(p, e.text);
 		return 0;
@@ -370,7 +393,7 @@ static void peer_on_closed(struct conn *c, int error)
 }
 
 static const struct conn_ops peer_ops = {
-	.ready = peer_send_hello,
+	.ready = peer_on_ready,
 	.frame = peer_on_frame,
 	.closed = peer_on_closed,
 };

@@ -27,6 +27,7 @@
 #include "common/fd.h"
 #include "common/net/channel.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
 #include "proto/messages.h"
 #include "proto/mosix.pb-c.h"
 
@@ -280,7 +281,7 @@ static void wrong_node(const struct target *t)
 {
 	struct chan *c = new_chan(t);
 
-	send_hello(c, t, 1);
+	send_hello(c, t, MOSIX_PROTOCOL);
 	expect_end(c, "posing as node", t->as);
 	chan_free(c);
 }
@@ -295,7 +296,7 @@ static void forbidden(const struct target *t, enum phase phase)
 			continue;
 		c = new_chan(t);
 		if (phase == PHASE_OPEN)
-			send_hello(c, t, 1);
+			send_hello(c, t, MOSIX_PROTOCOL);
 		if (chan_send(c, type, "", 0, -1) < 0)
 			die("out of memory");
 		flush_or_die(c, "a message");

@@ -17,6 +17,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/protocol.h"
 #include "mfsfuse/wire/wire.h"
 #include "proto/messages.h"
 #include "proto/mosix.pb-c.h"
@@ -273,7 +274,7 @@ static size_t hello_frame(uint8_t *buf, uint32_t as)
 
 	info.has_node = m.has_version_min = m.has_version_max = true;
 	info.node = as;
-	m.version_min = m.version_max = 1;
+	m.version_min = m.version_max = MOSIX_PROTOCOL;
 	m.info = &info;
 	len = mosix__hello__pack(&m, buf + HEADER);
 	put_header(buf, (uint32_t)len, MOSIX__MSG_TYPE__MSG_HELLO, 0);

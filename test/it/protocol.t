@@ -1,0 +1,54 @@
+#!/bin/bash
+# Checks that programs with unequal numbers of the protocol refuse each other (common/protocol.h).
+# everyday: a node of another protocol is refused and named, and its jobs are neither given up nor run twice
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+lab_need 3
+unbalanced
+needs_fail_points
+on_exit 'each_node_up sh -c "rm -rf /run/mosix-fail /etc/mosix/mosixd.conf; systemctl restart mosixd"'
+each_node_up sh -c 'printf "[cluster]\ngrace = 5\n" >/etc/mosix/mosixd.conf; systemctl reload mosixd'
+release=$(lab sh n1 mosixd --version | cut -d' ' -f2)
+
+# speaks PROTOCOL: restarts n2 with that number; 0 restores its own
+speaks() {
+	test_number peer/protocol "$1" n2
+	test_number node/upgraded "$1" n2
+	[ "$1" != 0 ] || lab sh n2 rm /run/mosix-fail/peer.protocol
+	lab sh n2 systemctl restart mosixd
+}
+
+# check_says NODE PATTERN
+check_says() { assert_match "$(fails lab sh "$1" mosixctl check | tr -s ' \n' ' ')" "$2"; }
+
+# n2 accepts the link of n1, and dials n3.
+refused_and_named() {
+	local node
+	speaks 1000
+	for node in n1 n3; do
+		wait_for 20 check_says "$node" "n2 has MOSIX ${release}[+]1.* $release of $node.*mosixctl upgrade"
+		wait_for 20 check_says n2 "$node has MOSIX $release,.* ${release}[+]1 of n2.*mosixctl upgrade"
+	done
+	assert_match "$(fails lab sh -u alice n1 mosix-run -n n2 true 2>&1)" "MOSIX ${release}[+]1.*mosixctl upgrade"
+	lab sh -u alice n1 mosix-run -n n3 true
+	speaks 0
+	wait_for 30 no_link_down
+}
+try "both sides of a refused link name both releases and the remedy" refused_and_named
+
+# Home would give up a job on a dead node after two grace periods and the margin.
+not_dead() {
+	test_number dead-nodes/margin-ms 0 n1
+	job_dir beats
+	job_start beats -n n2 -- "sh -c 'echo started; until [ -e stop ]; do sleep 0.1; done'"
+	wait_for 10 job_more_lines beats 0
+	speaks 1000
+	lab sh n1 mosix-run -n n3 sleep 12
+	assert_eq "$(see n1 n2)" alive
+	fails job_ended beats
+	speaks 0
+	lab sh -u alice n1 touch work/beats/stop
+	job_wait beats 30
+	assert_eq "$(job_lines beats)" 1 "starts of the job"
+}
+try "a refused node does not count as dead, and its job goes on" not_dead
