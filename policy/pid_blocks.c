@@ -8,7 +8,7 @@
 /* Sizes count eighths of a block. A job uses seven of them. */
 #define EIGHTH_WANTED_MIN 8u
 #define EIGHTH_MIN 2u
-#define UNKNOWN_SPENT 1024u /* assumed for a job that was lost, or has ended on an older node */
+#define UNKNOWN_SPENT 1024u /* assumed for a job that was lost */
 #define MARGINS 3
 
 struct search {

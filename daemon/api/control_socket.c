@@ -243,11 +243,10 @@ static void serve_client(struct client *c, int fd)
 /* Tells the job's home what it would read from the kernel about a client of its own. */
 static void lead_home(struct client *c, int fd, uint32_t gen)
 {
-	const struct node *home = nodes_find(c->d, jobid_home(c->inside));
 	const struct copy *copy = copies_find(c->d, c->inside, gen);
 	_cleanup_(msg_freep) Mosix__Caller *caller = NULL;
 
-	if (copy && home && node_info(home) && node_info(home)->residents)
+	if (copy)
 		caller = caller_describe(c, c->confinement);
 	if (caller)
 		tunnel_open_home(copy, c->uid, caller, steal_fd(&fd));

@@ -263,8 +263,6 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		reasons[a.n_reasons++] = (char *)FROZEN;
 	if (is_root)
 		reasons[a.n_reasons++] = (char *)ROOT;
-	if (is_root && *j->split.tied)
-		reasons[a.n_reasons++] = j->split.tied;
 	for (size_t i = 0; i < tied_count; i++)
 		reasons[a.n_reasons++] = tied[i].text;
 	stranded = j && !is_root && is_stranded(j, &e);

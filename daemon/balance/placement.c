@@ -139,16 +139,8 @@ static bool place_apart(struct mosixd *d, const Mosix__JobSpec *s, const struct 
 
 static bool takes_children(const struct node *n, const Mosix__JobSpec *spec)
 {
-	if (spec->automatic &&
-	    exports_access(&n->d->config.exports, n->number, "/dev/shm") != EXPORT_WRITE)
-		return false;
-	if (spec->automatic && !spec->split && job_spec_loses_scheduling(spec, n))
-		return false;
-	if (!node_info(n))
-		return !strcmp(node_version(n), n->d->own_info->version);
-	return node_info(n)->families &&
-	       (node_info(n)->carries || !descriptor_spec_has_carried(spec)) &&
-	       (node_info(n)->relays_files || !descriptor_spec_has_relayed(spec));
+	return !spec->automatic ||
+	       exports_access(&n->d->config.exports, n->number, "/dev/shm") == EXPORT_WRITE;
 }
 
 static bool can_take_running(const struct balance_view *v, const struct node_facts *n)

@@ -195,9 +195,6 @@ int main(int argc, char **argv)
 		fputs("mosix-check is started by mosixd; use 'mosixctl check'\n", stderr);
 		return EXIT_FAILURE;
 	}
-	/* An older daemon passes no such list, and the number must not go to another file. */
-	if (fcntl(PROCESSES_FD, F_GETFD) < 0)
-		(void)dup2(STDIN_FILENO, PROCESSES_FD);
 	conf_init(&c);
 	r = conf_load(&c, argv[1], &e);
 	if (r == 0 || r == -ENOENT)

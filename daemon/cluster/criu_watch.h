@@ -2,7 +2,7 @@
 /*
  * Keeps criu's version in this node's description up to date. When criu is installed, replaced or
  * removed, a thread asks it again. If the answer differs, the links to other nodes are made anew,
- * because every version of mosixd reads the description from a link's Hello.
+ * because mosixd reads the description from a link's Hello.
  */
 #ifndef MOSIX_DAEMON_CLUSTER_CRIU_WATCH_H
 #define MOSIX_DAEMON_CLUSTER_CRIU_WATCH_H

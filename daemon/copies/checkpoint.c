@@ -30,8 +30,6 @@ static const char *save_obstacle(const struct copy *c)
 {
 	if (!c || !c->conn)
 		return "The job's guest process does not answer; try again";
-	if (c->lacks_checkpoints)
-		return "An older MOSIX started the job; move it once, then try again";
 	return c->checkpoint_req || c->frozen_for_dead_home ? "The job is busy; try again" : NULL;
 }
 

@@ -79,7 +79,6 @@ struct copy {
 	int32_t init_pid;        /* of the container's init; 0 = none yet */
 	uint64_t checkpoint_req; /* number of the checkpoint under way; 0 = none */
 	bool is_thaw_due;        /* it has stopped waiting for memory meanwhile */
-	bool lacks_checkpoints;  /* the guest is too old to save checkpoints */
 	uint64_t move_number;    /* number of its current move; 0 = none */
 	uint32_t move_peer;      /* node at the other end of that move; 0 = unknown */
 	uint8_t token[PREAMBLE_TOKEN];

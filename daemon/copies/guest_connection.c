@@ -193,7 +193,6 @@ static int apply_hello(struct copy *c, Mosix__GuestHello *m)
 		c->exit_report = steal_ptr(m->exited);
 	}
 	ev_timer_stop(c->d->loop, &c->timer);
-	c->lacks_checkpoints = !m->checkpoints;
 	copy_set_state(c, m->state);
 	c->init_pid = m->init_pid;
 	c->move_number = m->move;

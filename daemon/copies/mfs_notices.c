@@ -24,8 +24,6 @@ bool notice_send_home(struct mosixd *d, const Mosix__JobNotice *m)
 		return true;
 	if (!home->self && !node_is_linked(home))
 		return false;
-	if (!home->self && !(node_info(home) && node_info(home)->tunnels))
-		return true; /* it is too old for this message */
 	return node_send(d, home->number, MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, &m->base) == 0;
 }
 

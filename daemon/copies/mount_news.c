@@ -46,11 +46,6 @@ static bool read_rules(void)
 	return true;
 }
 
-static bool takes_rules(const struct node *n)
-{
-	return n->peer && node_info(n) && node_info(n)->mount_rules;
-}
-
 static void send_rules(const struct node *n)
 {
 	(void)node_send_raw(n->d, n->number, MOSIX__MSG_TYPE__MSG_MOUNT_RULES, news.body, news.len);
@@ -62,7 +57,7 @@ static void on_due(struct ev_loop *loop, struct ev_timer *w, int revents)
 	if (!read_rules())
 		return;
 	for (const struct node *n = nodes_first(w->data); n; n = n->hh.next)
-		if (takes_rules(n))
+		if (n->peer)
 			send_rules(n);
 }
 
@@ -87,10 +82,7 @@ void mount_news_on_link_up(struct node *n)
 {
 	if (!news.is_read)
 		(void)read_rules();
-	if (takes_rules(n))
-		send_rules(n);
-	else
-		(void)mount_rules_store(n->number, NULL);
+	send_rules(n);
 }
 
 int mount_news_on_rules(struct mosixd *d, uint32_t from, const Mosix__MountRules *m)

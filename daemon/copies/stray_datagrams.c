@@ -188,7 +188,7 @@ void stray_datagrams_report(struct mosixd *d)
 		const struct node *home = nodes_find(d, jobid_home(c->key.job));
 		uint64_t cgroup;
 
-		if (!home || home->self || !node_info(home) || !node_info(home)->descriptors)
+		if (!home || home->self)
 			continue;
 		cgroup = copy_cgroup_id(c);
 		for (size_t i = 0, ports = 0; i < count && ports < PORTS_MAX; i++) {

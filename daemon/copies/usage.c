@@ -52,7 +52,6 @@ struct copy_usage {
 	uint32_t child_flag;        /* JOB_PULLED or JOB_WORKER for an automatic child at home */
 	int32_t nice;               /* of its runnable tasks, as last reported */
 	bool listens;               /* as last reported */
-	bool inquires;              /* likewise */
 	struct copy_traffic traffic;
 	struct file_node file_nodes[NODES_MAX];
 	int cpu_stat_fd; /* cpu.stat of its cgroup; -1 = not open */
@@ -213,7 +212,6 @@ void copy_usage_on_stats(struct copy *c, const Mosix__GuestStats *m)
 	s->listens = m->listens;
 	if (m->has_needs_home)
 		s->child_flag = m->needs_home ? JOB_PULLED : JOB_WORKER;
-	s->inquires = m->inquires;
 	s->rss = m->rss;
 	s->copyable = m->copyable;
 	s->written = m->written;
@@ -397,8 +395,7 @@ void copy_usage_facts(struct copy *c, struct job_facts *ret)
 	if (!s->reported_ms && ret->here_ms < FIRST_REPORT_MS)
 		ret->demand = DEMAND_EXPECTED;
 	ret->used = s->used;
-	ret->flags =
-		(s->listens ? JOB_LISTENS : 0) | (s->inquires ? JOB_INQUIRES : 0) | s->child_flag;
+	ret->flags = (s->listens ? JOB_LISTENS : 0) | s->child_flag;
 	ret->memory = clamp32((s->rss + (1u << 20) - 1) >> 20);
 	if (is_swapping(c->d))
 		ret->swapped = MIN(ret->memory, mib(copy_read_swapped_bytes(c)));

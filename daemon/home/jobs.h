@@ -107,7 +107,6 @@ struct job_placement {
 struct job_split {
 	uint32_t target; /* the node for a borrowed process, until the move begins */
 	bool skips_rounds;
-	char tied[200]; /* of a root: SplitRequest.tied, if its guest is of 0.7.0 or older */
 };
 
 /* The signals that the copy has not acknowledged (signals.c). */

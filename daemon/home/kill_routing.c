@@ -36,7 +36,7 @@ static bool can_answer(const struct job *j)
 {
 	const struct node *n = nodes_find(j->d, j->copy.node);
 
-	return n && !n->reported_lost && (!node_info(n) || node_info(n)->descriptors);
+	return n && !n->reported_lost;
 }
 
 static bool is_tree_from(const struct job *j, const struct job *root)

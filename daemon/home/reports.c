@@ -27,15 +27,13 @@ static void on_started(struct job *j, struct node *n, const Mosix__GuestStartRes
 	/* The node's CPU was unknown if there was no link when the job was placed. */
 	if (n)
 		(void)job_note_cpu(j, node_info(n));
-	if (n && node_info(n) && !node_info(n)->descriptors)
-		j->spec->shares_run = false;
 	j->start.lacked_memory = m->lacks_memory && !j->spec->automatic;
 	JOB_STEP(j, RUNS);
 	save_notice_restored(j);
 	if (j->life.is_killed)
 		job_send_kill(j);
 	else if (job_spec_check_node(j->spec, n, &e) < 0)
-		job_kill(j, e.text); /* it runs in the node's network */
+		job_kill(j, e.text);
 }
 
 static void on_not_started(struct job *j, struct node *n, const Mosix__GuestStartResult *m)

@@ -203,8 +203,7 @@ static bool has_cpu_for_child(const struct node *n, const struct job *j)
 	struct node_facts f;
 
 	if (n->number == j->copy.node || !node_is_reachable(n) ||
-	    !job_spec_allows(j->spec, n->number) || (node_info(n) && !node_info(n)->families) ||
-	    !gossip_io_facts(n, &f))
+	    !job_spec_allows(j->spec, n->number) || !gossip_io_facts(n, &f))
 		return false;
 	return !(f.flags & (NODE_NO_GUESTS | NODE_DRAINING)) &&
 	       f.runnable <= MAX(f.cpus, TASK) - HALF_TASK;

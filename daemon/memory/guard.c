@@ -147,8 +147,8 @@ static uint32_t largest_elsewhere_mib(const struct copy *c)
 	if (c->settings.lock || c->settings.stay)
 		return 0;
 	for (const struct node *n = nodes_first(c->d); n; n = n->hh.next)
-		if (!n->self && node_info(n) && node_info(n)->queue && balancer_node_facts(n, &f) &&
-		    f.mem_total > most && !(f.flags & (NODE_NO_GUESTS | NODE_DRAINING)) &&
+		if (!n->self && node_info(n) && balancer_node_facts(n, &f) && f.mem_total > most &&
+		    !(f.flags & (NODE_NO_GUESTS | NODE_DRAINING)) &&
 		    f.classes >> c->need.job_class & 1 && is_allowed_on(c, n->number) &&
 		    compatibility_check(self, n, NULL, NULL) == 0 &&
 		    !compatibility_changes_registers(&own, n))

@@ -55,11 +55,10 @@ bool copy_may_be_parked(const struct copy *c)
 	const struct park_request *p = request_of(c);
 
 	if (c->state != MOSIX__GUEST_STATE__GUEST_RUNNING || !c->conn || c->killed ||
-	    c->discarded || c->move_number || c->checkpoint_req || c->lacks_checkpoints ||
-	    c->settings.resident || c->frozen_for_dead_home || c->d->own_info->criu_problem ||
-	    (p && is_pausing(p)))
+	    c->discarded || c->move_number || c->checkpoint_req || c->settings.resident ||
+	    c->frozen_for_dead_home || c->d->own_info->criu_problem || (p && is_pausing(p)))
 		return false;
-	return home && node_is_linked(home) && node_info(home) && node_info(home)->queue;
+	return node_is_linked(home);
 }
 
 static void note_failure(struct park_request *p)

@@ -62,14 +62,6 @@ static uint64_t family_of(const struct copy *c)
 	return j && j->spec->parent ? j->spec->parent : c->key.job;
 }
 
-static void note_tied(struct job *root, const Mosix__SplitRequest *m)
-{
-	if (m->note)
-		tied_workers_note(root, m->pid, m->note);
-	else if (root)
-		snprintf(root->split.tied, sizeof(root->split.tied), "%s", m->tied);
-}
-
 /* Some obstacles show only in the move. */
 static void note_failure(const struct job *j, const char *problem)
 {
@@ -92,8 +84,8 @@ void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 	enum split_step step;
 	struct job *j;
 
-	if (m->tied) {
-		note_tied(jobs_find(root->d, family_of(root)), m);
+	if (m->note) {
+		tied_workers_note(jobs_find(root->d, family_of(root)), m->pid, m->note);
 		return;
 	}
 	if (m->start && m->start->spec && m->start->spec->split &&

@@ -99,18 +99,12 @@ static void flush_soon(struct mosixd *d)
 	timer_soon(d->loop, &flush);
 }
 
-static bool grants_room(const struct node *n)
-{
-	return node_info(n) ? node_info(n)->queue
-			    : strcmp(node_version(n), n->d->own_info->version) == 0;
-}
-
 static void update_node(struct node *n)
 {
 	struct asked_node *a = find_asked(n->number);
 	struct node_facts facts;
 
-	if (!grants_room(n) || !balancer_node_facts(n, &facts)) {
+	if (!balancer_node_facts(n, &facts)) {
 		asking_on_link_down(n);
 		return;
 	}

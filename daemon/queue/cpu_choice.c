@@ -47,7 +47,7 @@ static void list_sizes(struct mosixd *d)
 	for (struct node *n = waiting_count() ? nodes_first(d) : NULL; n; n = n->hh.next) {
 		struct size size;
 
-		if (!node_is_listed(n) || (node_info(n) && !node_info(n)->queue))
+		if (!node_is_listed(n))
 			continue;
 		if (node_info(n) && !compatibility_can_start(n, CPU_NEED_AT_LEAST)) {
 			is_in_force = true;

@@ -25,9 +25,8 @@
 #include "job/link/pull_text.h"
 #include "policy/queue/room.h"
 
-#define JOB_CANNOT_MOVE                                                                   \
-	(JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS | JOB_PULLED | \
-	 JOB_INQUIRES)
+#define JOB_CANNOT_MOVE \
+	(JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS | JOB_PULLED)
 
 _Static_assert(WISHES_MAX <= 64, "each wish has a bit");
 

@@ -140,7 +140,7 @@ static int check_cpus(struct mosixd *d, Mosix__JobSpec *s, uint32_t only, struct
 	uint32_t most = 0, lesser = 0;
 
 	for (struct node *n = nodes_first(d); n; n = n->hh.next) {
-		if (!node_is_listed(n) || (node_info(n) && !node_info(n)->queue) ||
+		if (!node_is_listed(n) ||
 		    !(only ? n->number == only : job_spec_allows(s, n->number)))
 			continue;
 		if (count_cpus(n) >= s->queue->cpus && job_spec_avoids_cpu(s, n)) {
@@ -157,8 +157,9 @@ static int check_cpus(struct mosixd *d, Mosix__JobSpec *s, uint32_t only, struct
 		return err_set(e, -EINVAL, "%s has %u CPUs, but " JOB_OTHER_CPU,
 			       node_title(d, lesser), s->queue->cpus);
 	if (!most)
-		return err_set(e, -ENOTSUP,
-			       "no node that the job may run on has a queue; upgrade MOSIX there");
+		return err_set(
+			e, -ENOTSUP,
+			"no node that the job may run on is in the cluster; see mosixctl nodes");
 	return err_set(
 		e, -EINVAL,
 		"no node that the job may run on has %u CPUs; ask for at most %u with --cpus",

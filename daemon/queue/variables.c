@@ -255,8 +255,8 @@ static int set_node_file(Mosix__JobSpec *s, const struct node *const *nodes, siz
 
 int variables_set_one_node(Mosix__JobSpec *s, const struct node *n)
 {
-	/* An older node would not make the node file. A family has more than the job's CPUs. */
-	if (!n || !node_info(n) || !node_info(n)->residents || s->spread || s->restore_file ||
+	/* A family has more than the job's CPUs. */
+	if (!n || s->spread || s->restore_file ||
 	    (s->queue->cpus < 2 && !find(s, "SLURM_", strlen("SLURM_"))))
 		return 0;
 	return set_node_file(s, &n, 1) < 0 ? -ENOMEM : set_mpi_defaults(s);

@@ -64,8 +64,7 @@ static enum forwarding forwarding_of(const struct job *j)
 		return FORWARDING_OFF;
 	if (j->copy.node == home)
 		return may_move ? FORWARDING_OFF : FORWARDING_OVER;
-	if ((may_move && j->move.destination == home) ||
-	    (n && node_info(n) && !node_info(n)->tunnels))
+	if (may_move && j->move.destination == home)
 		return FORWARDING_OFF;
 	/* A new connection would keep the job from moving. */
 	return job_is_moving(j) || !n || !node_is_linked(n) ? FORWARDING_PAUSED : FORWARDING_ON;
@@ -195,8 +194,7 @@ bool forwarded_ports_can_follow(const struct job *j, uint32_t node)
 {
 	const struct node *n = nodes_find(j->d, node);
 
-	return n && !n->self && node_info(n) && node_info(n)->tunnels &&
-	       (j->copy.node == j->d->config.self || find_ports(j->d, j->id));
+	return n && !n->self && (j->copy.node == j->d->config.self || find_ports(j->d, j->id));
 }
 
 bool forwarded_ports_has(const struct job *j, uint32_t number)

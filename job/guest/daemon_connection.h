@@ -28,7 +28,7 @@ int daemon_new(struct daemon_connection **ret, int fd, const struct job_copy *co
 struct chan *daemon_chan(const struct daemon_connection *d);
 /* Sends @m. Drops it if there is no daemon: GuestHello reports the state later. */
 void daemon_send(struct daemon_connection *d, uint16_t type, const ProtobufCMessage *m);
-/* Has mosix-run print a line, and home log it. A home before 0.4.0 does not know that. */
+/* Has mosix-run print a line, and home log it. */
 void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 /* The guest remembers its last such lines, because one is lost if a daemon or link is down. */

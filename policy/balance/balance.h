@@ -118,7 +118,6 @@ enum balance_reason {
 	BALANCE_STAYS_PULLED,
 	/* The numbers travel between nodes, so new reasons come last. */
 	BALANCE_ROOM, /* a waiting job needs the room of this one */
-	BALANCE_STAYS_INQUIRES,
 	BALANCE_REASONS,
 };
 
@@ -151,7 +150,7 @@ struct balance_decision {
  * Returns true if a job is to move: @ret names the job and the target, which is debited at once.
  * Otherwise only @ret->reason is valid; balance_explain() gives the numbers.
  *
- * Drain and expel ignore JOB_STAYS, JOB_FROZEN, JOB_LISTENS, JOB_PULLED and JOB_INQUIRES, but
+ * Drain and expel ignore JOB_STAYS, JOB_FROZEN, JOB_LISTENS and JOB_PULLED, but
  * respect JOB_LOCKED. A job may always go home, even if its home takes no guests.
  */
 bool balance_decide(struct balance *b, const struct balance_view *v, struct balance_decision *ret);

@@ -27,8 +27,7 @@ enum {
 
 /* The flags that keep a job from every move, and from those that nobody has ordered. */
 #define HELD_ALWAYS (JOB_MOVING | JOB_UNMOVABLE | JOB_LOCKED)
-#define HELD_UNLESS_FORCED \
-	(HELD_ALWAYS | JOB_STAYS | JOB_FROZEN | JOB_LISTENS | JOB_PULLED | JOB_INQUIRES)
+#define HELD_UNLESS_FORCED (HELD_ALWAYS | JOB_STAYS | JOB_FROZEN | JOB_LISTENS | JOB_PULLED)
 
 /* Load that was promised to a node and does not show in its numbers yet. */
 struct debit {

@@ -213,8 +213,6 @@ static enum balance_reason hold_reason(const struct balance *b, const struct bal
 		return BALANCE_STAYS_LOCKED;
 	if (j->flags & JOB_LISTENS)
 		return BALANCE_STAYS_LISTENS;
-	if (j->flags & JOB_INQUIRES)
-		return BALANCE_STAYS_INQUIRES;
 	if (j->flags & JOB_PULLED)
 		return BALANCE_STAYS_PULLED;
 	if (v->off || (v->self->flags & NODE_NO_BALANCE))

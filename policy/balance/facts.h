@@ -59,7 +59,6 @@ enum job_flag {
 	JOB_STAYS = 1 << 6,     /* its home forbids automatic moves of its jobs (stay) */
 	JOB_LISTENS = 1 << 7,   /* its clients would not find it on another node */
 	JOB_PULLED = 1 << 8,    /* it has recently come home, because it needed something there */
-	JOB_INQUIRES = 1 << 9,  /* it is in Fortran, and would not recognise its open files */
 	JOB_WORKER = 1 << 10,   /* it has left its family before, and no longer needs its home */
 };
 

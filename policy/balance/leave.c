@@ -131,8 +131,7 @@ bool leave_explain(struct balance *b, const struct balance_view *v, const struct
 		return true;
 	load_explain(b, v, j, ret);
 	ret->to = v->self->node;
-	if (!is_hold(ret->reason) && (forced || (ret->reason != BALANCE_STAYS_LISTENS &&
-						 ret->reason != BALANCE_STAYS_INQUIRES)))
+	if (!is_hold(ret->reason) && (forced || ret->reason != BALANCE_STAYS_LISTENS))
 		ret->reason = BALANCE_STAYS_NOWHERE;
 	return true;
 }

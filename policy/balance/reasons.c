@@ -30,8 +30,6 @@ static const struct {
 		{"pulled",
 		 "The job stays at home for a while, because it has needed something there"},
 	[BALANCE_ROOM] = {"room", "A waiting job needs the job's room"},
-	[BALANCE_STAYS_INQUIRES] = {"inquires",
-				    "The job stays where Fortran recognises its open files"},
 };
 
 const char *balance_reason_name(enum balance_reason r)

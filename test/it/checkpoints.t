@@ -272,20 +272,6 @@ explains_failure() {
 }
 try "explain tells why the checkpoints of a job fail" explains_failure
 
-older_node() {
-	test_number node/checkpoints 0 n3
-	lab sh n3 systemctl restart mosixd
-	wait_for 30 no_link_down
-	ledger_start 1 --checkpoint-every 1h
-	save
-	refused 'n3.* has a MOSIX without checkpoints' here mosixctl migrate "$job" n3
-	refused 'n3.* has a MOSIX without checkpoints' restore saved -n 3
-	ledger_ends_well 0
-	lab sh n3 sh -c 'rm -r /run/mosix-fail && systemctl restart mosixd'
-	wait_for 30 no_link_down
-}
-try "a node with an older MOSIX refuses jobs that use checkpoints" older_node
-
 # ---------------------------------------------------------------- failures
 
 unwritable_files() {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks which jobs have home's /dev/shm; that what the others leave in their own reaches it; and that the user learns of the rest.
 # everyday: files of each kind, taken names, killed jobs, a full /dev/shm; --home-shm and what implies it
-# campaign: exports that withhold /dev/shm; moved jobs; a cut link; --home-shm with an older node
+# campaign: exports that withhold /dev/shm; moved jobs; a cut link
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -216,13 +216,3 @@ withheld_from_job() {
 	avoids 'may not use the /dev/shm'
 }
 try "a job with home's /dev/shm avoids such a node" withheld_from_job
-
-older_node() {
-	needs_fail_points
-	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.home-shm; systemctl restart mosixd'"
-	test_number node/home-shm 0 n2
-	lab sh n2 systemctl restart mosixd
-	wait_for 10 lab sh n1 mosix-run -n n2 true
-	avoids 'upgrade MOSIX there'
-}
-try "and a node with an older MOSIX" older_node

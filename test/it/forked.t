@@ -1,7 +1,7 @@
 #!/bin/bash
 # Moves and saves payload/forked, whose processes share memory since their forks and verify each page.
 # wide: memory that is shared since a fork travels once, and stays shared
-# campaign: also older nodes, and no wrong byte in 100 moves while processes write, drop pages and fork
+# campaign: no wrong byte in 100 moves while processes write, drop pages and fork
 # time limit: 900 s
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -134,22 +134,6 @@ criu_saves_more() { # TEST-NUMBER MIB-REGEX
 	assert_match "$moved" " $2(\.[0-9])? MiB"
 }
 
-restart_n3() {
-	lab sh n3 systemctl restart mosixd
-	wait_for 20 lab sh n1 mosix-run -n n3 true
-}
-
-older_cluster() {
-	local file=$job_base/work/mixed/ckpt
-	test_number node/stashes 0 n3
-	trap 'lab sh n3 rm /run/mosix-fail/node.stashes; restart_n3' EXIT
-	restart_n3
-	start mixed "20 0"
-	lab sh -u alice n1 mosixctl checkpoint "$(job_id mixed)" "$file"
-	assert_between "$(($(lab sh n1 stat -c %s "$file") >> 20))" 150 250 "MiB in the file"
-	ends
-}
-
 storm() { # JOBS MOVES
 	local i k
 	for ((k = 0; k < $1; k++)); do
@@ -179,6 +163,5 @@ if campaign; then
 	try "criu saves them for a process with too many mappings" criu_saves_more mappings '3[0-9][0-9]'
 	try "a child starts or ends between the rounds" forks_meanwhile copied
 	try "the tree of processes is readable with 1,030 threads" many_threads
-	try "a checkpoint gets them through criu while the cluster has an older node" older_cluster
 	try "100 moves while the memory changes" storm 5 20
 fi

@@ -694,13 +694,3 @@ version_by_hearsay() {
 }
 try "a node learns a version from other nodes" version_by_hearsay
 lab sh n4 ip route del blackhole 10.77.0.1/32
-
-old_version() {
-	lab root cat /build/test/unit/gossip_peers >"$test_tmp/peers"
-	lab push n1 "$test_tmp/peers" /root/gossip_peers
-	lab sh n1 sh -c 'chmod +x /root/gossip_peers
-		systemd-run -q -u old-peer /root/gossip_peers /etc/mosix/cluster.key 1 10.77.0.1 1 60'
-	wait_for 20 has_version n1 peer1000 0.1.0
-}
-try "a node whose card has no version is shown as 0.1.0" old_version
-lab sh n1 sh -c 'systemctl stop old-peer; rm -f /root/gossip_peers'

@@ -284,22 +284,3 @@ keys_are_lost() {
 	assert_eq "$(script <<<'python3 ~/type_ahead.py setsid -w mosix-run -n n2')" "shell: ee, lost."
 }
 try "mosix-run says so if the kernel does not take them back" keys_are_lost
-
-n2_knows_descriptors() { lab sh -u alice n1 bash -c 'mosix-run -n n2 cat <(:)'; }
-old_node() {
-	needs_fail_points
-	test_number node/descriptors 0 n2
-	on_exit 'lab sh n2 sh -c "rm -rf /run/mosix-fail; systemctl restart mosixd"; wait_for 20 n2_knows_descriptors'
-	lab sh n2 systemctl restart mosixd
-	wait_for 20 lab sh -u alice n1 sh -c 'mosix-run -n n2 --wait-all true 2>&1 | grep "upgrade MOSIX there"'
-	local out
-	out=$(script <<-'SH'
-		seq 3 >list; { mosix-run -n n2 sh -c 'read x; echo $x' 3<list; cat; } <list | xargs
-		mosix-run -n n2 echo a >out; { mosix-run -n n2 echo b; echo c; } >log; cat out log | xargs
-		mosix-run -n n1 sh -c "$waits" 3< <(:) &
-		await ready; mosixctl migrate $! n2 || : >go; wait $!
-	SH
-	)
-	assert_match "$out" 'does not get descriptor 3, because mosixd is too old.*1 2 3.a b c.*cannot carry a job.s descriptors above 2'
-}
-try "a node that is too old for descriptors gets the job as before, and the user is told" old_node

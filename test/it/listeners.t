@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that clients find a job that listens.
 # everyday: balancing leaves a job that listens, migrate warns, a drain moves it, and home forwards its ports
-# campaign: more addresses and crashes, clients during a move, ports that others take, an older node
+# campaign: more addresses and crashes, clients during a move, ports that others take
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/jobs.sh
@@ -224,15 +224,3 @@ port_taken() {
 	wait_for 10 reached
 }
 port_step "home leaves the port to a program that has taken it meanwhile" port_taken
-
-old_node() {
-	after_step "restart n2"
-	step_number node/tunnels 0 n2
-	restart n2
-	serve
-	assert_match "$(migrate web n2)" "on the node that it leaves will not find it.*moved"
-	refused 1 refused client who
-	job_move web n3
-	reached
-}
-port_step "nothing is forwarded to an older node" old_node

@@ -167,17 +167,6 @@ overlapping_pool() {
 }
 step "a pool that overlaps a network of the node is refused, and does no harm" overlapping_pool
 
-old_node() {
-	after_step "lab sh n3 systemctl restart mosixd; wait_for 10 run --net -n n3 true"
-	step_number node/networks 0 n3
-	lab sh n3 systemctl restart mosixd
-	wait_for 10 refused 125 'n3.* cannot give a job its own network \(--net\); upgrade MOSIX there' run --net -n n3 true
-	wait_for 10 run -n n3 true
-	server stays --net
-	refused 1 'n3.* cannot give a job its own network' lab sh n1 mosixctl migrate "$(job_id stays)" n3
-}
-step "a node with an older MOSIX gets no job with its own network" old_node
-
 # ---------------------------------------------------------------- the end of a job
 
 port_is_free() {

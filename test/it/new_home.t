@@ -308,24 +308,3 @@ others_fence() {
 	kill_job
 }
 try "the user's fence holds a parked job back, and another user's does not" others_fence
-
-saves_format() {
-	at n2 mosixctl checkpoint "$job" saved
-	at n2 mosixctl checkpoint --info saved | grep "format $1"
-}
-older_node() {
-	new_directory
-	job=$(at n2 mosix-run -d -n 2 --checkpoint-every 1h --checkpoint-file saved sleep 1000)
-	saves_format 2
-	at n2 mosixctl checkpoint "$job" portable
-	test_number node/keeps-files 0 n3
-	lab sh n3 systemctl restart mosixd
-	wait_for 60 at n2 mosix-run -n 3 true
-	saves_format 1
-	kill_job
-	refused 'n3 has a MOSIX that is too old' at n2 mosix-run -d -n 3 --restore portable
-	at n2 rm saved.1
-	job=$(at n2 mosix-run -d -n 3 --restore saved)
-	kill_job
-}
-try "beside an older node, a series goes on in the format that this node reads" older_node

@@ -421,18 +421,9 @@ restart_all() {
 	wait_for 30 no_link_down
 }
 
-older_node() {
-	test_number node/queue 0 n2
-	restart_all
-	assert_match "$(fails submit --on n2 true 2>&1)" "upgrade MOSIX there"
-	here sh -c 'yes true | head -n 50 | mosix-batch --detach | xargs mosixctl wait'
-	assert_match "$(lab sh n2 mosixctl metrics)" "mosix_grants_total 0"
-}
-on_exit "lab sh n2 rm -f /run/mosix-fail/node.queue; each_node_up rm -f /etc/mosix/mosixd.conf; restart_all"
-step "a node without a queue is never asked for room" older_node
-
+on_exit "each_node_up rm -f /etc/mosix/mosixd.conf; restart_all"
 without_mesh() {
-	each_node_up sh -c 'rm -f /run/mosix-fail/node.queue; printf "[cluster]\nmesh = 2\n" >/etc/mosix/mosixd.conf'
+	each_node_up sh -c 'printf "[cluster]\nmesh = 2\n" >/etc/mosix/mosixd.conf'
 	restart_all
 	for _ in 1 2 3 4; do occupy n1,n2,n3,n4; done
 }

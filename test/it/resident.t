@@ -169,13 +169,3 @@ launcher() {
 	here test -e late
 }
 step "mosix-rsh runs shell text, and passes input and status" launcher
-
-on_exit 'lab sh n2 sh -c "rm -f /run/mosix-fail/node.residents; systemctl restart mosixd"'
-is_refused() { assert_match "$(fails here mosix-run --resident -n n2 true 2>&1)" "belongs to its node"; }
-old_node() {
-	test_number node/residents 0 n2
-	crash n2
-	wait_for 20 is_refused
-	assert_eq "$(here mosix-run --resident hostname)" n1
-}
-step "a node with an older release gets no resident job" old_node

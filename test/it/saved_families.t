@@ -469,14 +469,10 @@ cancelled_at_home() {
 try "the children get their links back if the root fails to stop" cancelled_at_home
 
 refusals() {
-	local file node
+	local file
 	start_xargs
 	assert_match "$(here mosixctl checkpoint "$(children | sed -n 1p)" child 2>&1)" "save job $job"
 	assert_match "$(here mosixctl park "$job" 2>&1)" "under --spread"
-	on_exit 'each_node_up rm -f /run/mosix-fail/guest.saves-families'
-	for node in n2 n3; do test_number guest/saves-families 0 "$node"; done
-	assert_match "$(save 2>&1)" "an older MOSIX started it"
-	each_node_up rm -f /run/mosix-fail/guest.saves-families
 	has_files 0 'saved*'
 	save
 	kill_family

@@ -194,13 +194,3 @@ numa() {
 	stop numa
 }
 try "a move drops a NUMA policy, and says so" numa
-
-older_node() {
-	needs_fail_points
-	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.schedules; systemctl restart mosixd'"
-	test_number node/schedules 0 n2
-	lab sh n2 systemctl restart mosixd
-	wait_for 10 lab sh n1 mosix-run -n n2 true
-	assert_match "$(alice 'ionice -c 3 mosix-run -n n2 true 2>&1')" 'n2 cannot give the job the chrt and ionice'
-}
-try "the user is told if a node is too old for them" older_node

@@ -241,12 +241,3 @@ stays_at_pipe() {
 	SH
 }
 try "a child that has a named pipe open stays at home" stays_at_pipe
-
-older_node() {
-	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.relays-files; systemctl restart mosixd'"
-	test_number node/relays-files 0 n2
-	lab sh n2 systemctl restart mosixd
-	wait_for 10 no_link_down
-	gives $'away\nhome' <<<"until [ \$(spread 'far where') = away ]; do :; done; spread 'far where; far where >out 2>&1; cat out'"
-}
-try "an older node gets only children without a shared file" older_node

@@ -368,12 +368,3 @@ no_shm() {
 }
 try "children avoid a node that may not use home's /dev/shm" no_shm
 lab sh n1 sh -c 'rm -f /etc/mosix/exports; systemctl reload mosixd'
-
-older_node() {
-	on_exit "lab sh n2 sh -c 'rm -f /run/mosix-fail/node.families; systemctl restart mosixd'"
-	test_number node/families 0 n2
-	lab sh n2 systemctl restart mosixd
-	wait_for 10 lab sh n1 mosix-run -n n2 true
-	gives $'home\nupgrade MOSIX there' <<<"program far <<<where; spread 'far; mosix-run -n n2 true 2>&1 | grep -o upgrade.*'"
-}
-try "an older node gets no children" older_node

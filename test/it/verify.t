@@ -145,12 +145,12 @@ unfit_home() {
 	new_directory
 	holder true
 	kill_job
-	test_number node/checkpoints 0 n1
+	test_number node/criu-version 40101 n1
 	trap 'lab sh n1 sh -c "rm -r /run/mosix-fail && systemctl restart mosixd"' EXIT
 	lab sh n1 systemctl restart mosixd
 	wait_for 30 no_link_down
 	wait_for 30 here mosix-run -n 2 true
-	verdict 0 'restore it with --node [2-4]: n1 has a MOSIX without checkpoints'
+	verdict 0 'restore it with --node [2-4]: .*n1 has criu 4.1.1'
 }
 try "--verify names another node if home cannot run the job" unfit_home
 

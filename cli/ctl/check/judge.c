@@ -250,11 +250,8 @@ static void judge_nodes(const struct checked_node *nodes, size_t count, struct f
 		if (n->report || !strcmp(n->state, "left"))
 			continue;
 		if (n->error)
-			finding_add(
-				f, "nodes", false, format_text("%s: %s", n->name, n->error),
-				format_text("on %s: journalctl -u mosixd; if its version is older, "
-					    "upgrade it",
-					    n->name));
+			finding_add(f, "nodes", false, format_text("%s: %s", n->name, n->error),
+				    format_text("on %s: journalctl -u mosixd", n->name));
 		else
 			add_absent(nodes, count, n, f);
 	}

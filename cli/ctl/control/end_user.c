@@ -30,8 +30,6 @@ static int end_at(struct ctl *ctl, Mosix__Request q, uint32_t node, uint32_t *co
 		_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 		const int r = client_ask(ctl->chan, &q, NULL, NULL, &m, e);
 
-		if (r == -ENOTSUP)
-			return err_set(e, r, "its MOSIX is too old; use 'kill -KILL --user' there");
 		if (r < 0 || !m->left)
 			return r;
 		if (!deadline_ms)

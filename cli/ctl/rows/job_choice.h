@@ -36,7 +36,7 @@ bool job_choice_is_own(const struct job_choice *c, size_t index);
 
 /*
  * Sends @signal to those of the jobs that wait, thousands at one stroke, so that none starts in the
- * room or the place of another. An older mosixd signals none. Needs a connection.
+ * room or the place of another. Needs a connection.
  */
 void job_choice_signal_waiting(struct job_choice *c, struct ctl *ctl, uint32_t signal);
 bool job_choice_was_signalled(const struct job_choice *c, size_t index);

@@ -25,10 +25,7 @@ const Mosix__Load *node_load_of(const Mosix__NodeRow *row)
 
 const char *node_version_of(const Mosix__NodeRow *row)
 {
-	/* Up to 0.2.0, mosixd knows only the versions of nodes that it has had a link to. */
-	const char *version = row->version ? row->version : node_info_of(row)->version;
-
-	return version && *version ? version : NULL;
+	return row->version && *row->version ? row->version : NULL;
 }
 
 bool node_is_present(const Mosix__NodeRow *row)

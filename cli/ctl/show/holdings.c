@@ -58,8 +58,6 @@ static int ask_node(struct ctl *ctl, struct listing *l, const Mosix__NodeRow *n)
 
 	query.has_now = query.now = true;
 	status = ctl_ask_usage(ctl, &query, n, l->missing, &m);
-	if (m && !m->holdings)
-		ctl_note_missing(l->missing, n, "its MOSIX is too old to say who holds it");
 	for (size_t i = 0; m && m->holdings && i < m->holdings->n_users; i++)
 		add_row(l, n->node, m->holdings->users[i]);
 	return status;

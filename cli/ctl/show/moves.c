@@ -71,7 +71,7 @@ static int ask_homes(struct ctl *ctl, Mosix__Request q, Mosix__Reply *all, json_
 		if (r == -ECONNRESET)
 			return ctl_fail(CTL_FAILED, &e);
 		if (r < 0)
-			ctl_note_missing(missing, n, r == -ENOTSUP ? "mosixd is too old" : e.text);
+			ctl_note_missing(missing, n, e.text);
 		else if (merge(all, m, &q))
 			return CTL_FAILED;
 	}

@@ -239,7 +239,7 @@ static int print_nodes(struct ctl *ctl)
 		return r;
 	if (ctl->json)
 		return ctl_json_print(nodes_json(m));
-	/* Scripts rely on the columns of release 0.1.0. */
+	/* Scripts rely on these columns. */
 	t = node_table(m, is_long);
 	r = print_table(t, node_spare_columns(m), NODE_NOTES_ROOM);
 	if (r != 0 || !is_long)
@@ -340,7 +340,6 @@ int ctl_metrics(struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_METRICS);
-	bool is_openmetrics;
 	int r;
 
 	if (ctl->argc)
@@ -350,12 +349,7 @@ int ctl_metrics(struct ctl *ctl)
 	r = ctl_ask(ctl, &q, NULL, NULL, &m);
 	if (r)
 		return r;
-	is_openmetrics = strstr(text_of(m->metrics), "\n" METRICS_END);
-	if (ctl->openmetrics && !is_openmetrics) {
-		ctl_warn("the running mosixd is too old for --openmetrics; restart it");
-		return CTL_FAILED;
-	}
-	printf("%s%s", text_of(m->metrics), is_openmetrics ? "" : METRICS_END);
+	printf("%s%s", text_of(m->metrics), ctl->openmetrics ? "" : METRICS_END);
 	return CTL_OK;
 }
 

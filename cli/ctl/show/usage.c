@@ -178,8 +178,7 @@ int ctl_ask_usage(struct ctl *ctl, Mosix__UsageQuery *query, const Mosix__NodeRo
 	if (r == -ECONNRESET || r == -EMSGSIZE)
 		return ctl_fail(CTL_FAILED, &e);
 	if (r < 0)
-		ctl_note_missing(missing, n,
-				 r == -ENOTSUP ? "its MOSIX is too old to record usage" : e.text);
+		ctl_note_missing(missing, n, e.text);
 	return 0;
 }
 

@@ -224,7 +224,6 @@ static void set_hints(struct parts *p, const struct run_opts *o, const struct jo
 	p->spec.job_class = o->job_class;
 }
 
-/* An older mosixd refuses fields that it does not know, so only those in use are sent. */
 static void set_checkpoints(struct parts *p, const struct run_opts *o)
 {
 	p->spec.has_checkpoint_every = p->spec.has_checkpoint_keep = o->checkpoint_every != 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Looks after the user's standard output while the job writes that file itself. The job has opened
- * the file again, and so has an offset of its own. If that failed, or its node is too old, it has a
+ * the file again, and so has an offset of its own. If that failed, it has a
  * pipe; the deputy learns of that only when output arrives.
  *
  * Callers that share our offset wait for us, and go on where the job has stopped. Until then their

@@ -118,7 +118,7 @@ void card_request_versions(struct gossip_io *io)
 	if (!other)
 		return;
 	gossip_net_send(io, other->number, body, 1 + 2 * MIN(stale, VERSIONS_MAX));
-	/* A node tells its own version only on its card, which older releases send too. */
+	/* A node tells its own version only on its card. */
 	if (is_version_stale(other))
 		card_request(io, other->number, other->number);
 }

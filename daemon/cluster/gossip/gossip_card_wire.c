@@ -78,9 +78,7 @@ bool card_unpack(const uint8_t *body, size_t len, struct card *c)
 	c->has_jobs = unpack_bool(&u);
 	if (!unpack_text(&u, c->name, sizeof(c->name)) || !has_only_alnum_or(c->name, ".-_"))
 		return false;
-	if (!u.len)
-		strcpy(c->version, CARD_FIRST_VERSION);
-	else if (!unpack_version(&u, c->version))
+	if (!unpack_version(&u, c->version))
 		c->version[0] = '\0';
 	return c->number && c->port;
 }

@@ -37,9 +37,6 @@ enum {
 	REFUSAL_MAX = 1 + 200,
 };
 
-/* The own cards of releases 0.1.0 and 0.2.0 end after the name. Both call themselves this. */
-#define CARD_FIRST_VERSION "0.1.0"
-
 struct card {
 	uint32_t number;
 	uint64_t identity;
@@ -63,8 +60,8 @@ bool is_version_valid(const char *text);
 /* Writes @c to @body, which has room for CARD_MAX bytes. Returns the length. */
 size_t card_pack(const struct card *c, uint8_t *body);
 /*
- * Returns false if @body is not a valid card. A missing version becomes CARD_FIRST_VERSION, and an
- * invalid one "". Bytes after the version are ignored, so that later versions can add fields.
+ * Returns false if @body is not a valid card. A missing or invalid version becomes "". Bytes after
+ * the version are ignored, so that later versions can add fields.
  */
 bool card_unpack(const uint8_t *body, size_t len, struct card *c);
 

@@ -173,15 +173,6 @@ static int on_signal(struct client *c, const struct chan_frame *f)
 	return 0;
 }
 
-static bool knows_frame(const struct node *n, const struct link_frame *f)
-{
-	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
-
-	if (f->is_of_lane)
-		return info && info->carries;
-	return !link_frame_is_extra(f) || (info && info->descriptors);
-}
-
 static int on_link(struct client *c, const struct chan_frame *f)
 {
 	struct job *j = c->job;
@@ -194,9 +185,6 @@ static int on_link(struct client *c, const struct chan_frame *f)
 	/* Silently drop a frame that was sent before the path changed. */
 	if (!j->job_link_up || gen != j->copy.gen || j->copy.node == c->d->config.self)
 		return 0;
-	/* An older node would close its link to this one. */
-	if (!knows_frame(nodes_find(c->d, j->copy.node), &frame))
-		return -EPROTO;
 	input_relay_send(j, frame.kind, f);
 	conn_push_back(c->conn, node_conn(c->d, j->copy.node));
 	return 0;

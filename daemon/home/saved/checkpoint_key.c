@@ -61,7 +61,7 @@ int user_keys_for_head(struct user_keys *ret, const struct mosixd *d, uint32_t u
 {
 	const Mosix__JobSpec *saved = h->fields->spec;
 	const char *cause = h->is_portable ? "is damaged or was saved under another cluster key"
-					   : "was saved while a node had an older MOSIX";
+					   : "has format 1";
 	uint8_t key[KEY_SIZE];
 	int r = user_keys_get(ret, d, uid, e);
 

@@ -63,23 +63,6 @@ static const char *const busy_texts[] = {
 static const char *const end_texts[] = {"It has ended", "the job has just ended",
 					"The job was killed", NULL};
 
-static bool can_all_restore_stashes(struct mosixd *d)
-{
-	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
-		if (!node_info(n) || !node_info(n)->restores_stashes)
-			return false;
-	return true;
-}
-
-/* Such a node reads only format 1. */
-static bool has_older_node(struct mosixd *d)
-{
-	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
-		if (node_info(n) && !node_info(n)->keeps_files)
-			return true;
-	return false;
-}
-
 int checkpoint_check_node(const struct node *n, struct err *e)
 {
 	const Mosix__NodeInfo *info = node_info(n);
@@ -87,9 +70,6 @@ int checkpoint_check_node(const struct node *n, struct err *e)
 
 	if (!info)
 		return err_set(e, -EAGAIN, "Nothing is known of %s yet; try again", title);
-	if (!info->checkpoints)
-		return err_set(e, -ENOTSUP, "%s has a MOSIX without checkpoints; upgrade it",
-			       title);
 	if (info->criu_problem && *info->criu_problem)
 		return err_set(e, -ENOTSUP, "%s cannot save or restore jobs: %s", title,
 			       info->criu_problem);
@@ -198,11 +178,11 @@ int checkpoint_send_order(const struct job *j, const struct checkpoint_task *tas
 	m.has_key = m.has_head = m.has_keep = true;
 	m.key = (ProtobufCBinaryData){KEY_SIZE, keys.home};
 	m.cluster_key = (ProtobufCBinaryData){KEY_SIZE, keys.cluster};
-	m.has_cluster_key = !task->parking && !has_older_node(j->d);
+	m.has_cluster_key = !task->parking;
 	m.path = (char *)task->path;
 	m.parking = task->parking;
 	/* A parked job waits for room of the size of its image, but stashed pages may need more. */
-	m.has_may_stash = m.may_stash = !m.parking && can_all_restore_stashes(j->d);
+	m.has_may_stash = m.may_stash = !m.parking;
 	if (!m.parking && is_series(root, task->root_path ? task->root_path : m.path))
 		m.keep = root->spec->checkpoint_keep;
 	r = sign_head(j, task,

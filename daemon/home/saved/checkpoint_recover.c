@@ -337,13 +337,13 @@ static bool needs_other_registers(const struct job *j)
 }
 
 /* Begins behind the job's last node, which may have refused it. */
-static const struct node *find_node_that_keeps_files(const struct job *j, bool may_adapt)
+static const struct node *find_next_node(const struct job *j, bool may_adapt)
 {
 	const struct node *first = NULL;
 	bool is_behind = false;
 
 	for (const struct node *n = nodes_first(j->d); n; n = n->hh.next) {
-		if (can_restore_on(n, j, may_adapt) && node_info(n)->keeps_files) {
+		if (can_restore_on(n, j, may_adapt)) {
 			if (is_behind)
 				return n;
 			first = first ? first : n;
@@ -377,30 +377,21 @@ static uint32_t find_preferred_node(const struct job *j)
 	return j->spec->lock && !j->checkpoints.lost_on ? lost_on : 0;
 }
 
-/*
- * Returns the best node that can restore the job, else any, else NULL. A node that cannot read
- * format 2 comes last.
- */
+/* Returns the best node that can restore the job, else any, else NULL. */
 static const struct node *choose_node(struct job *j)
 {
 	Mosix__JobStart m = MOSIX__JOB_START__INIT;
 	struct balance_decision decision;
 	const bool may_adapt = !j->keeps_registers && needs_other_registers(j);
-	const struct node *newer = find_node_that_keeps_files(j, may_adapt);
 	struct node *n = nodes_find(j->d, find_preferred_node(j));
 
 	if (can_restore_on(n, j, may_adapt))
 		return n;
 	m.spec = j->spec;
 	m.best = true;
-	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 &&
-	    can_restore_on(n, j, may_adapt) && (!newer || node_info(n)->keeps_files))
+	if (job_choose_node(j->d, &m, &n, &decision, NULL) == 0 && can_restore_on(n, j, may_adapt))
 		return n;
-	if (newer)
-		return newer;
-	for (n = nodes_first(j->d); n && !can_restore_on(n, j, may_adapt);)
-		n = n->hh.next;
-	return n;
+	return find_next_node(j, may_adapt);
 }
 
 void recovery_choose_node(struct job *j)

@@ -420,11 +420,6 @@ static int finalise_node(struct job *j, const Mosix__JobStart *m,
 	int r = job_spec_check_node(j->spec, chosen, e) < 0 ? -ENOTSUP
 							    : check_node(chosen, head->fields, e);
 
-	if (r == 0 && (head->is_portable || j->spec->former_job || m->n_missing_mounts) &&
-	    !node_info(chosen)->keeps_files)
-		r = err_set(e, -ENOTSUP,
-			    "%s has a MOSIX that is too old for this restore; upgrade it",
-			    node_title(j->d, chosen->number));
 	j->placement.by_policy = false;
 	if ((r == 0 && !is_better_at_home(j, m, head->fields)) || (m->node && *m->node) ||
 	    !job_spec_allows(j->spec, home->number))

@@ -108,8 +108,7 @@ static bool is_open_for(const struct node *n, const Mosix__JobSpec *s, const Mos
 	struct node_facts facts;
 
 	return n && node_is_reachable(n) && !(gossip_io_facts(n, &facts) && facts.flags & closed) &&
-	       checkpoint_check_node(n, NULL) == 0 && node_info(n)->saves_families &&
-	       job_spec_tolerates(s, n->number) &&
+	       checkpoint_check_node(n, NULL) == 0 && job_spec_tolerates(s, n->number) &&
 	       compatibility_check_saved(cpu, n, NULL, NULL) == 0;
 }
 

@@ -274,8 +274,6 @@ static void cancel_all(struct save *s)
 /* Returns why the child @j cannot be saved at all, or NULL. */
 static const char *find_obstacle(const struct job *root, const struct job *j)
 {
-	const struct node *n = nodes_find(j->d, j->copy.node);
-
 	if (!j->spec->automatic)
 		return "a command has started it under --spread, and a checkpoint holds only the "
 		       "processes that have left by themselves";
@@ -285,8 +283,6 @@ static const char *find_obstacle(const struct job *root, const struct job *j)
 		return "it has another user or other groups than its root";
 	if (job_is_frozen(j, LIFE_FROZEN_BY_USER))
 		return "it is frozen (mosixctl continue lets it run)";
-	if (n && node_info(n) && !node_info(n)->saves_families)
-		return "its node has a MOSIX that cannot save families; upgrade it";
 	return NULL;
 }
 
@@ -446,7 +442,7 @@ static bool take_result(uint32_t from, Mosix__CheckpointResult *result)
 		return true;
 	}
 	if (result->error || (!result->more && m->step != STEP(PUBLISH))) {
-		note_order_ended(s, m, result->error ? result->error : "an older MOSIX started it");
+		note_order_ended(s, m, result->error ? result->error : "it has left out a step");
 		return true;
 	}
 	if (m != &s->root)

@@ -142,9 +142,6 @@ static int check_node(const struct job *j, const struct node *n, struct err *e)
 			       : n->number != facts->node && !job_spec_allows(j->spec, n->number))
 		return err_set(e, -EPERM, "it is not allowed to run on %s", title);
 	r = checkpoint_check_node(n, e);
-	if (r == 0 && !node_info(n)->queue)
-		r = err_set(e, -ENOTSUP, "%s has a MOSIX without parking; upgrade it",
-			    node_title(j->d, n->number));
 	if (r == 0)
 		r = job_spec_check_node(j->spec, n, e);
 	return r < 0 ? r : compatibility_check_saved(&saver, n, &j->cpu_features, e);

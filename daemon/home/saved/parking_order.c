@@ -57,9 +57,8 @@ static int check_can_park(const struct job *j, struct err *e)
 	/* Until the old copy is gone, the arbiter takes all reports about the job. */
 	if (j->move.arbiter)
 		return err_set(e, -EBUSY, "its last move is not over yet; try again");
-	if (!node_info(n) || !node_info(n)->queue)
-		return err_set(e, -ENOTSUP, "%s has a MOSIX without parking; upgrade it",
-			       node_title(j->d, n->number));
+	if (!n || !node_info(n))
+		return err_set(e, -EAGAIN, "nothing is known of its node yet; try again");
 	if (j->spec->network && j->spec->network->n_ports)
 		return err_set(e, -ENOTSUP, "it publishes ports, whose clients would not find it");
 	return parked_files_check(e);

@@ -75,18 +75,6 @@ void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd)
 		*ret_fd = steal_fd(&j->start.bundle);
 }
 
-void job_fit_descriptors(struct job *j)
-{
-	const struct node *n = nodes_find(j->d, j->copy.node);
-
-	if (j->spec->restore_file || !n || !node_info(n) || node_info(n)->descriptors)
-		return;
-	descriptor_spec_drop(j->spec);
-	j->spec->has_pid = j->spec->has_parent_pid = false;
-	j->spec->pid = j->spec->parent_pid = 0;
-	msg_free(steal_ptr(j->spec->pids));
-}
-
 static const char *const kept[] = {"PATH=",
 				   "HOME=",
 				   "USER=",

@@ -14,8 +14,6 @@ void job_charge_bytes(struct job *j, size_t bytes);
 /* Call it once no GuestStart is due or in flight. */
 void job_drop_arguments(struct job *j);
 void jobs_take_bundle(struct mosixd *d, uint64_t job, int *ret_fd);
-/* Drops the descriptors and PIDs of a job that starts on a node which is too old for them. */
-void job_fit_descriptors(struct job *j);
 /*
  * Keeps the few variables of the job's environment that its --on-end command gets, because home
  * drops the rest at the start. Refuses a spec with fields that only home may set.

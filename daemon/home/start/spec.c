@@ -89,10 +89,7 @@ static int check_unknown_fields(const Mosix__JobSpec *s, struct err *e)
 		unknown += s->network->base.n_unknown_fields;
 	if (s->winsize)
 		unknown += s->winsize->base.n_unknown_fields;
-	return unknown ? err_set(e, -EINVAL,
-				 "The job has options that this mosixd does not know; is it older "
-				 "than mosix-run?")
-		       : 0;
+	return unknown ? err_set(e, -EINVAL, "The job has options that mosixd does not know") : 0;
 }
 
 static int check_placement_options(const Mosix__JobSpec *s, struct err *e)
@@ -208,14 +205,6 @@ static bool allows_change_log(const struct conf *conf)
 		if (!system_trees_around(conf->same_trees[i]))
 			return false;
 	return conf->change_log;
-}
-
-static bool has_older_node(struct mosixd *d)
-{
-	for (const struct node *n = nodes_first(d); n; n = n->hh.next)
-		if (node_info(n) && !node_info(n)->descriptors)
-			return true;
-	return false;
 }
 
 /* True if each node finds home's own file at @path, and has the access @wanted. */
@@ -426,8 +415,7 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 	int r = uname(&u) < 0 ? -errno : set_string(&s->hostname, u.nodename, sizeof(u.nodename));
 
 	s->has_home_names = s->home_names = user_names_are_needed();
-	/* An older node could not take a job that has these mounts. */
-	s->has_shares_run = s->shares_run = !has_older_node(d);
+	s->has_shares_run = s->shares_run = true;
 	if (r == 0)
 		r = set_mounts(d, s);
 	if (r == 0)
@@ -549,50 +537,13 @@ int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct 
 
 int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e)
 {
-	const Mosix__NodeInfo *info = n ? node_info(n) : NULL;
-	const char *lack = NULL;
-
 	if (n && !n->self && s->home_shm &&
 	    exports_access(&n->d->config.exports, n->number, OWN_SHM_USUAL) != EXPORT_WRITE)
 		return err_set(e, -ENOTSUP,
 			       "%s may not use the /dev/shm of the job's home (see "
 			       "mosix-exports(5)); mosix-run --own-shm does without it",
 			       node_title(n->d, n->number));
-	if (info && s->network && !info->networks)
-		lack = "give a job its own network (--net)";
-	else if (info && s->network && s->network->n_home_ports && !info->descriptors)
-		lack = "lead a job to the loopback of its home (--home-port)";
-	else if (info && s->wait_all && !info->descriptors)
-		lack = "wait for all processes of a job (--wait-all)";
-	else if (info && descriptor_spec_streams(s) && !info->descriptors)
-		lack = "carry a job's descriptors above 2";
-	else if (info && s->restore_file && s->n_descriptors && !info->descriptors)
-		lack = "take a restored job that had a file as its standard output";
-	else if (info && s->parent && !info->families)
-		lack = "run a job that another one has started (--spread)";
-	else if (info && descriptor_spec_has_relayed(s) && !info->relays_files)
-		lack = "run a child that shares an output file with its family";
-	else if (info && descriptor_spec_has_carried(s) && !info->carries)
-		lack = "run a child with sockets or inherited files";
-	else if (info && (s->roll_back || s->keep_files) && !info->keeps_files)
-		lack = "keep a job's files in its checkpoints (--roll-back, --keep-files)";
-	else if (info && s->home_shm && !info->home_shm)
-		lack = "give a job the /dev/shm of its home (--own-shm does without it)";
-	else if (info && s->resident && !info->residents)
-		lack = "run a job that belongs to its node (--resident)";
-	else if (info && s->queue && !info->queue)
-		lack = "run a job of the queue (--queue)";
-	else if (info && s->shares_run && !info->descriptors)
-		lack = "give a job the /run/lock of its home";
-	return lack ? err_set(e, -ENOTSUP, "%s cannot %s; upgrade MOSIX there",
-			      node_title(n->d, n->number), lack)
-		    : 0;
-}
-
-bool job_spec_loses_scheduling(const Mosix__JobSpec *s, const struct node *n)
-{
-	return s->scheduling && (s->scheduling->has_policy || s->scheduling->has_ioprio) && n &&
-	       node_info(n) && !node_info(n)->schedules;
+	return 0;
 }
 
 /* A restore has the CPU of its checkpoint to go by. */

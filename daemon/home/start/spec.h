@@ -15,11 +15,8 @@ const char *job_spec_further_name(const struct node *n);
 int job_spec_default_network(const struct mosixd *d, Mosix__JobStart *m, struct err *e);
 /* Moves the descriptors and process IDs of @m into its spec, and checks them. */
 int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e);
-/* Returns 0, or -ENOTSUP if @n is known to be too old for the job's network or descriptors. */
+/* Returns 0, or -ENOTSUP if home's exports keep from @n what the job needs. */
 int job_spec_check_node(const Mosix__JobSpec *s, const struct node *n, struct err *e);
-
-/* True if @n is known to be too old to give a new job its caller's policy and I/O class. */
-bool job_spec_loses_scheduling(const Mosix__JobSpec *s, const struct node *n);
 
 enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s);
 /* True if the job will not start on @n, because of what is known of its CPU. */

@@ -205,7 +205,6 @@ int job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m, con
 	j->placement.best = m->best;
 	j->placement.or_home = m->or_home;
 	j->placement.claimed_load = dec->load_there;
-	job_fit_descriptors(j);
 	r = checkpoint_accept_job(j, m, e);
 	if (r >= 0)
 		r = job_spec_check_node(j->spec, nodes_find(d, j->copy.node), e);

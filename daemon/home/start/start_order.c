@@ -103,24 +103,10 @@ void job_note_missing(struct job *j, enum reconcile_start start)
 		job_note_never_ran(j, NEVER_RAN_FOR_NODE);
 }
 
-static void tell_of_older_node(struct job *j)
-{
-	struct err e;
-
-	if (j->spec->restore_file ||
-	    !job_spec_loses_scheduling(j->spec, nodes_find(j->d, j->copy.node)))
-		return;
-	err_set(&e, 0,
-		"%s cannot give the job the chrt and ionice of its caller; upgrade MOSIX there",
-		node_title(j->d, j->copy.node));
-	deputy_send_notice(j, e.text);
-}
-
 void job_note_started(struct job *j)
 {
 	ev_timer_stop(j->d->loop, &j->start.timer);
 	job_drop_arguments(j);
-	job_fit_descriptors(j);
 	if (job_write_record(j) < 0)
 		log_err("Job %s: cannot write its record", jobid_str(j->id).s);
 	if (!j->spec->automatic)
@@ -128,7 +114,6 @@ void job_note_started(struct job *j)
 			 j->spec->uid, node_title(j->d, j->copy.node));
 	j->d->counters.started[j->copy.node != j->d->config.self]++;
 	former_job_abandon(j);
-	tell_of_older_node(j);
 	/* Confirm the start of a detached job only when its record is on disk. */
 	if (j->record.pending_writes)
 		j->record.withholds_start = true;

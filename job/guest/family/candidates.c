@@ -185,8 +185,7 @@ static void note_tied(const struct worker *w, const char *obstacle, struct candi
 {
 	struct tied_process *t = &ret->tied[ret->tied_count];
 
-	if (!*obstacle || ret->tied_count == CANDIDATES_LOOKS_MAX ||
-	    proc_ns_pid(w->pid, &t->inner_pid) < 0)
+	if (!*obstacle || ret->tied_count == CANDIDATES_LOOKS_MAX)
 		return;
 	t->pid = w->pid;
 	t->start = w->start;

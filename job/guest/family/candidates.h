@@ -20,7 +20,7 @@ struct candidate_question {
 
 /* A busy process that has to stay. */
 struct tied_process {
-	pid_t pid, inner_pid;
+	pid_t pid;
 	uint64_t start;
 	char name[16];
 	struct err obstacle; /* as in struct ties */

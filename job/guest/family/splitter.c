@@ -157,16 +157,12 @@ static void report_tied(struct tied_process *t)
 {
 	Mosix__SplitRequest m = MOSIX__SPLIT_REQUEST__INIT;
 	Mosix__FamilyNote note = MOSIX__FAMILY_NOTE__INIT;
-	struct err sentence;
 
-	err_set(&sentence, 0, "Process %d could not leave, because it %s.", (int)t->inner_pid,
-		t->obstacle.text);
 	note.program = t->name;
 	note.obstacle = t->obstacle.text;
 	m.has_pid = m.has_pid_start = true;
 	m.pid = t->pid;
 	m.pid_start = t->start;
-	m.tied = sentence.text;
 	m.note = &note;
 	daemon_send(split.daemon, MOSIX__MSG_TYPE__MSG_SPLIT_REQUEST, &m.base);
 }

@@ -17,7 +17,6 @@
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
-#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/net/message.h"
 #include "common/system/child.h"
@@ -72,7 +71,6 @@ static int write_order(const struct store_process *s, const Mosix__CheckpointReq
 
 	spec.n_argv = spec.n_envp = 0;
 	whole.spec = &spec;
-	whole.has_family_step = TEST_NUMBER("guest/saves-families", 1) != 0;
 	whole.parking = s->copy->parking;
 	r = fd < 0 ? -errno : msg_write_file(fd, &whole.base);
 	return r < 0 ? r : steal_fd(&fd);

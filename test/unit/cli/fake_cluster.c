@@ -143,10 +143,9 @@ static void fill_node(struct row *w, uint32_t i)
 	w->info.has_cpus = w->info.has_memory = true;
 	w->info.cpus = w->load.cpus / 1000;
 	w->info.memory = w->load.memory_total;
-	w->info.version = (char *)"0.3.0";
-	/* The cluster "mixed" has an old node, and one whose version only gossip has brought. */
+	w->row.version = (char *)"0.3.0";
 	if (prefix && !strcmp(prefix, "mixed") && i == 1)
-		w->info.version = (char *)"0.1.0";
+		w->row.version = (char *)"0.1.0";
 	if (prefix && !strcmp(prefix, "mixed") && i == 2)
 		w->row.version = (char *)"0.4\033[2J";
 	w->row.info = &w->info;

@@ -29,7 +29,7 @@ static void expect_version(const char *tail, size_t len, const char *version)
 
 static void test_version_on_card(void **state)
 {
-	EXPECT_VERSION("", "0.1.0");
+	EXPECT_VERSION("", "");
 	EXPECT_VERSION("\0050.3.0", "0.3.0");
 	EXPECT_VERSION("\0131.0~rc1+b-2", "1.0~rc1+b-2");
 	EXPECT_VERSION("\037" LONGEST, LONGEST);
