@@ -15,6 +15,11 @@
 
 #define MOSIX_PROTOCOL 2
 
+#define PROTOCOL_QUOTE(text) #text
+#define PROTOCOL_LABEL(name, number) name "-" PROTOCOL_QUOTE(number)
+/* Names the key of the links between relays, so that unequal numbers fail in the TLS handshake. */
+#define PROTOCOL_RELAY_LABEL PROTOCOL_LABEL("relay", MOSIX_PROTOCOL)
+
 /* Ends the message of such a refusal. */
 #define PROTOCOL_REMEDY "bring all nodes to one release with 'mosixctl upgrade'"
 

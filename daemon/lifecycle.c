@@ -142,7 +142,9 @@ int mosixd_new(struct mosixd *d, struct err *e)
 	d->started_usec = clock_usec();
 	d->parts = (struct parts){parts, ARRAY_SIZE(parts)};
 	counters_init(&d->counters);
-	r = config_load(&d->config, d->config_path, e);
+	r = copies_check_protocol(e);
+	if (r == 0)
+		r = config_load(&d->config, d->config_path, e);
 	if (r == 0 && !d->config.in_map)
 		r = join_by_seeds(&d->config, e);
 	if (r < 0)

@@ -56,7 +56,7 @@
 /* clang-format off */
 static const struct message_info table[] = {
 	/*  type                 body                    max          first       then */
-	ROW(HELLO,               D(hello),               SMALL,       PEER,       0),
+	ROW(HELLO,               D(hello),               SMALL,       PEER | FROM_USER, 0),
 	ROW(PING,                D(ping),                SMALL,       0,          PEER),
 	ROW(FORWARD,             D(forward),             SMALL,       0,          PEER),
 	ROW(FORWARD_REPLY,       D(reply),               LARGE,       0,          PEER),

@@ -13,11 +13,11 @@
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/preamble.h"
+#include "common/protocol.h"
 #include "relay/backlog.h"
 #include "relay/privileged.h"
 #include "relay/relay.h"
 
-#define IDENTITY "relay"
 #define SETUP_SECONDS 3.0
 #define REDIAL_SECONDS 0.05
 #define SILENT_SECONDS 15 /* a link that is cut for this long is made anew */
@@ -131,7 +131,7 @@ static struct link *link_new(struct relay *r, int fd, bool accepted)
 	struct link *l;
 
 	tune_socket(fd);
-	if (stream_new_bulk_tls(&s, fd, accepted, IDENTITY, r->key) < 0)
+	if (stream_new_bulk_tls(&s, fd, accepted, PROTOCOL_RELAY_LABEL, r->key) < 0)
 		return NULL;
 	l = calloc(1, sizeof(*l));
 	if (!l || wire_open(&l->wire, r, steal_ptr(s)) < 0) {

@@ -11,7 +11,11 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
+#include "common/version.h"
 #include "job/init/init.h"
+
+#define RELEASE_WAIT_MS 1000
 
 static const char *control_socket_path(void)
 {
@@ -35,7 +39,7 @@ static int connect_error(int r, struct err *e)
 	return err_sys(e, r, "cannot connect to mosixd on %s", control_socket_path());
 }
 
-int client_connect(struct chan **ret, struct err *e)
+static int connect_socket(struct chan **ret, struct err *e)
 {
 	struct stream *s = NULL;
 	int fd, r;
@@ -47,6 +51,26 @@ int client_connect(struct chan **ret, struct err *e)
 	if (r >= 0)
 		r = chan_new(ret, s, CHAN_FRAME_MAX, CLIENT_QUEUE_MAX);
 	return r < 0 ? err_sys(e, r, "cannot talk to mosixd") : 0;
+}
+
+int client_connect(struct chan **ret, struct err *e)
+{
+	Mosix__NodeInfo info = MOSIX__NODE_INFO__INIT;
+	Mosix__Hello hello = MOSIX__HELLO__INIT;
+	_cleanup_(chan_freep) struct chan *c = NULL;
+	int r = connect_socket(&c, e);
+
+	if (r < 0)
+		return r;
+	info.version = (char *)MOSIX_VERSION;
+	hello.info = &info;
+	hello.has_protocol = true;
+	hello.protocol = MOSIX_PROTOCOL;
+	r = msg_send(c, MOSIX__MSG_TYPE__MSG_HELLO, &hello.base, -1);
+	if (r < 0)
+		return err_sys(e, r, "cannot talk to mosixd");
+	*ret = steal_ptr(c);
+	return 0;
 }
 
 struct pollfd client_pollfd(const struct chan *c)
@@ -65,8 +89,30 @@ Mosix__Request client_request(Mosix__RequestOp op)
 	return q;
 }
 
+/* Only a mosixd of protocol 1 hangs up at a Hello, and only that serves a request without one. */
+int client_check_release(struct err *e)
+{
+	const Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_STATUS);
+	_cleanup_(chan_freep) struct chan *c = NULL;
+	_cleanup_(msg_freep) Mosix__Reply *m = NULL;
+	struct chan_frame f;
+
+	if (connect_socket(&c, NULL) == 0 &&
+	    msg_send(c, MOSIX__MSG_TYPE__MSG_REQUEST, &q.base, -1) >= 0 &&
+	    chan_recv(c, &f, RELEASE_WAIT_MS) > 0)
+		m = msg_unpack(&mosix__reply__descriptor, f.body, f.len);
+	if (!m || m->error || !m->version)
+		return 0;
+	return err_set(e, -EPROTO,
+		       "this command is of MOSIX " MOSIX_VERSION
+		       ", which cannot work with the running mosixd %.31s; " PROTOCOL_REMEDY,
+		       m->version);
+}
+
 static int connection_lost_error(int r, struct err *e)
 {
+	if (client_check_release(e) < 0)
+		return -EPROTO;
 	return err_sys(e, r == -EPIPE ? -ECONNRESET : r, "mosixd went away before it answered");
 }
 

@@ -19,6 +19,8 @@
  * Connects to the local daemon. Returns -ENOENT or -ECONNREFUSED if none runs, with advice in @e.
  */
 int client_connect(struct chan **ret, struct err *e);
+/* Call it when mosixd has hung up without an answer. Returns -EPROTO if its protocol is why. */
+int client_check_release(struct err *e);
 
 /* Returns what to poll() for on @c. poll() ignores the result if @c is NULL. */
 struct pollfd client_pollfd(const struct chan *c);

@@ -7,6 +7,7 @@
 #include "daemon/api/control_socket.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -21,6 +22,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
 #include "common/system/proc.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/admission.h"
@@ -97,8 +99,8 @@ static int client_check(struct conn *conn, uint16_t type, uint32_t len)
 {
 	const struct client *c = conn->owner;
 
-	if (c->caller && type != MOSIX__MSG_TYPE__MSG_REQUEST &&
-	    type != MOSIX__MSG_TYPE__MSG_JOB_START)
+	if (c->caller && type != MOSIX__MSG_TYPE__MSG_HELLO &&
+	    type != MOSIX__MSG_TYPE__MSG_REQUEST && type != MOSIX__MSG_TYPE__MSG_JOB_START)
 		return -EPROTO;
 	return message_check(CONN_FROM_USER, c->has_sent ? PHASE_OPEN : PHASE_START, type, len);
 }
@@ -109,10 +111,58 @@ static bool awaits_admission(const struct client *c)
 	return admission_is_pending(c->d, c->uid);
 }
 
+static int client_on_hello(struct client *c, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__Hello *m =
+		msg_unpack(&mosix__hello__descriptor, f->body, f->len);
+
+	if (c->is_greeted || !m || !m->info)
+		return -EPROTO;
+	c->is_greeted = true;
+	c->has_our_protocol = m->protocol == TEST_NUMBER("control/protocol", MOSIX_PROTOCOL);
+	if (m->info->version && is_version_valid(m->info->version))
+		snprintf(c->release, sizeof(c->release), "%s", m->info->version);
+	return 0;
+}
+
+/* Answers in the fields that a command of any release shows to its user. */
+static int refuse_client(struct client *c, const struct chan_frame *f)
+{
+	_cleanup_(msg_freep) Mosix__JobStart *m = NULL;
+	Mosix__JobStartResult result = MOSIX__JOB_START_RESULT__INIT;
+	Mosix__Reply reply = MOSIX__REPLY__INIT;
+	struct err e;
+
+	err_set(&e, 0,
+		"this command is of %s%s, which cannot work with the running mosixd "
+		"%s; " PROTOCOL_REMEDY,
+		*c->release ? "MOSIX " : "an earlier MOSIX", c->release, c->d->own_info->version);
+	reply.has_error = result.has_error = result.has_serial = true;
+	reply.text = result.text = e.text;
+	reply.error = EPROTO;
+	if (f->type == MOSIX__MSG_TYPE__MSG_REQUEST)
+		return conn_send(c->conn, MOSIX__MSG_TYPE__MSG_REPLY, &reply.base, -1);
+	m = msg_unpack(&mosix__job_start__descriptor, f->body, f->len);
+	if (!m)
+		return -EPROTO;
+	result.error = EXIT_FAILED;
+	result.serial = m->serial;
+	result.has_never_ran = result.never_ran = true;
+	return conn_send(c->conn, MOSIX__MSG_TYPE__MSG_JOB_START_RESULT, &result.base, -1);
+}
+
 static int client_on_frame(struct conn *conn, struct chan_frame *f)
 {
 	struct client *c = conn->owner;
 
+	if (f->type == MOSIX__MSG_TYPE__MSG_HELLO)
+		return client_on_hello(c, f);
+	if (!c->has_our_protocol &&
+	    (f->type == MOSIX__MSG_TYPE__MSG_REQUEST || f->type == MOSIX__MSG_TYPE__MSG_JOB_START))
+		return refuse_client(c, f);
+	/* A restored family contains the deputies of the release that has saved it. */
+	if (!c->has_our_protocol && !c->inside)
+		return -EPROTO;
 	if (f->type == MOSIX__MSG_TYPE__MSG_JOB_START && awaits_admission(c))
 		return CONN_FRAME_LATER;
 	c->has_sent = true;

@@ -93,6 +93,7 @@ static void fill_node(struct node_row *w, struct node *n)
 	inet_ntop(AF_INET, &n->addr, w->address, sizeof(w->address));
 	w->row.up = node_is_reachable(n);
 	w->row.self = n->self;
+	w->row.has_is_refused = w->row.is_refused = node_is_refused(n);
 	w->row.version = (char *)node_version(n);
 	if (info) {
 		w->info = *info;

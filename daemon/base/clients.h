@@ -33,11 +33,14 @@ struct client {
 	gid_t *groups;
 	uint32_t group_count;
 	struct user_share *share;
-	uint64_t inside;               /* the job from inside which it has connected, or 0 */
-	struct job *job;               /* for a deputy: the job that this connection serves */
-	const char *confinement;       /* of a local one when it connected (confinement.h) */
-	bool is_family_deputy;         /* it runs mosix-deputy */
-	bool has_sent;                 /* its first message has been received */
+	uint64_t inside;         /* the job from inside which it has connected, or 0 */
+	struct job *job;         /* for a deputy: the job that this connection serves */
+	const char *confinement; /* of a local one when it connected (confinement.h) */
+	bool is_family_deputy;   /* it runs mosix-deputy */
+	bool is_greeted;         /* its Hello has come, with the next two */
+	bool has_our_protocol;
+	char release[32];
+	bool has_sent;                 /* a message other than Hello has come */
 	unsigned int pending_requests; /* requests that await their final answer */
 	struct ev_timer idle;          /* closes a client that waits for nothing */
 	struct client *prev, *next;

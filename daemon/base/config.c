@@ -11,6 +11,7 @@
 #include "common/cleanup.h"
 #include "common/config/node_config.h"
 #include "common/log.h"
+#include "common/protocol.h"
 #include "daemon/base/storage/disk_task.h"
 
 void config_done(struct config *c)
@@ -28,7 +29,7 @@ static int derive_keys(struct config *c, const uint8_t key[KEY_SIZE], struct err
 	if (r == 0)
 		r = key_derive(key, "mfs", c->mfs_key);
 	if (r == 0)
-		r = key_derive(key, "relay", c->relay_key);
+		r = key_derive(key, PROTOCOL_RELAY_LABEL, c->relay_key);
 	if (r == 0)
 		r = key_derive(key, "gossip", c->gossip_key);
 	if (r == 0)

@@ -175,8 +175,8 @@ static void peer_send_hello(struct peer *p)
 {
 	Mosix__Hello m = MOSIX__HELLO__INIT;
 
-	m.has_version_min = m.has_version_max = true;
-	m.version_min = m.version_max = (uint32_t)OWN_PROTOCOL;
+	m.has_protocol = true;
+	m.protocol = (uint32_t)OWN_PROTOCOL;
 	m.info = p->d->own_info;
 	m.has_time_ms = true;
 	m.time_ms = wall_ms();
@@ -297,7 +297,7 @@ static int hello_check(struct peer *p, const Mosix__Hello *m, struct err *e)
 {
 	if (!m->info)
 		return err_set(e, -EPROTO, "its Hello lacks the node's description");
-	if (m->version_min != OWN_PROTOCOL)
+	if (m->protocol != OWN_PROTOCOL)
 		return refuse_protocol(p, m->info->version, e);
 	return hello_check_node(p, m->info->node, e);
 }

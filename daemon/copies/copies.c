@@ -16,6 +16,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/protocol.h"
 #include "common/system/cgroup.h"
 #include "common/system/kernel_file.h"
 #include "daemon/base/cgroups.h"
@@ -135,7 +136,8 @@ int copy_write_record(const struct copy *c)
 	uint8_t packed[NEED_PACKED_MAX];
 	int r;
 
-	m.has_need = m.has_cards = true;
+	m.has_need = m.has_cards = m.has_protocol = true;
+	m.protocol = (uint32_t)TEST_NUMBER("guests/protocol", MOSIX_PROTOCOL);
 	m.cards = c->cards;
 	m.need = (ProtobufCBinaryData){mosix__need__pack(&need, packed), packed};
 	m.has_job = m.has_gen = m.has_pid = m.has_pid_start = m.has_uid = m.has_started = true;

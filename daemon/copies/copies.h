@@ -109,6 +109,8 @@ struct copy {
 
 /* Recovers the copies that an earlier daemon left, and opens guest.sock. */
 int copies_new(struct mosixd *d, struct err *e);
+/* Returns -EPROTO if a guest of another MOSIX_PROTOCOL lives, which this mosixd would kill. */
+int copies_check_protocol(struct err *e);
 void copies_free(struct mosixd *d);
 /* Sends all homes their lists, once, as soon as every inherited copy is accounted for. */
 void copies_check_all_known(struct mosixd *d);

@@ -16,6 +16,7 @@
 #include "common/mfs/job_marks.h"
 #include "common/mfs/lost_writes.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
 #include "daemon/base/cgroups.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/jobs_cgroup.h"
@@ -246,10 +247,11 @@ static int assign_guest(struct copy *c, Mosix__GuestAssign m)
 		if (c->cards >> info->gpus[i]->slot & 1)
 			gpus[m.n_gpus++] = info->gpus[i]->device;
 	copy_cgroup(c, group, sizeof(group));
-	m.has_job = m.has_gen = m.has_log_level = true;
+	m.has_job = m.has_gen = m.has_log_level = m.has_protocol = true;
+	m.protocol = MOSIX_PROTOCOL;
 	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
-	m.relays_descriptors = node_info(nodes_find(c->d, c->d->config.self))->descriptors;
-	m.has_relays_lane = m.relays_lane = c->d->own_info->carries;
+	m.relays_descriptors = true;
+	m.has_relays_lane = m.relays_lane = true;
 	m.has_accepts_successor = m.accepts_successor = true;
 	m.log_level = (uint32_t)log_level;
 	m.job = c->key.job;

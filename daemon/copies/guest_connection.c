@@ -17,6 +17,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
@@ -320,7 +321,7 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 	struct process p = {.pidfd = -1};
 	int r;
 
-	if (!m->job || !m->gen)
+	if (m->protocol != MOSIX_PROTOCOL || !m->job || !m->gen)
 		return -EPROTO;
 	r = process_open_peer(&p, chan_fd(s->conn->chan));
 	if (r < 0)

@@ -15,6 +15,8 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
+#include "common/version.h"
 #include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
@@ -27,6 +29,31 @@
 #include "daemon/copies/stray_datagrams.h"
 #include "daemon/journal.pb-c.h"
 #include "daemon/sample/tcp_bytes.h"
+
+static void find_other_protocol(void *ret_job, void *message)
+{
+	const Mosix__GuestRecord *m = message;
+	_cleanup_(process_close) struct process guest = PROCESS_NULL;
+
+	if (m->protocol != MOSIX_PROTOCOL && process_open(&guest, m->pid, m->pid_start) == 0 &&
+	    !process_has_ended(&guest))
+		*(uint64_t *)ret_job = m->job;
+}
+
+int copies_check_protocol(struct err *e)
+{
+	uint64_t job = 0;
+
+	/* copies_new() reports a journal that cannot be read. */
+	(void)journal_read(JOURNAL_GUESTS, &mosix__guest_record__descriptor, find_other_protocol,
+			   &job);
+	if (!job)
+		return 0;
+	return err_set(e, -EPROTO,
+		       "Job %s runs here under another release, and MOSIX " MOSIX_VERSION
+		       " would lose it; install that release again, then " PROTOCOL_REMEDY,
+		       jobid_str(job).s);
+}
 
 static void recover_record(void *arg, void *message)
 {

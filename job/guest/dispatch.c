@@ -10,8 +10,10 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/protocol.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
+#include "common/version.h"
 #include "job/guest/copy_container.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
@@ -28,6 +30,13 @@ static void on_assign(struct guest *g, void *m)
 {
 	const Mosix__GuestAssign *a = m;
 
+	if (a->protocol != MOSIX_PROTOCOL) {
+		log_err("mosix-guest " MOSIX_VERSION
+			" cannot work with the running mosixd, which is of "
+			"another release; " PROTOCOL_REMEDY);
+		daemon_quit(g->daemon);
+		return;
+	}
 	if (g->copy.job || !a->job || !a->gen || !a->cgroup || !a->tree) {
 		log_err("mosix-guest: invalid assignment from mosixd");
 		return;
@@ -255,7 +264,8 @@ static void on_back(void *arg)
 
 	log_debug("Job %s: connected to mosixd again", jobid_str(g->copy.job).s);
 	m.has_job = m.has_gen = m.has_state = m.has_move = m.has_pid = m.has_init_pid = true;
-	m.has_home = m.has_checkpoints = m.checkpoints = true;
+	m.has_home = m.has_protocol = true;
+	m.protocol = MOSIX_PROTOCOL;
 	m.job = g->copy.job;
 	m.gen = g->copy.gen;
 	m.state = job_copy_state(&g->copy);

@@ -128,6 +128,7 @@ no_attaching() {
 		import mosix_pb2 as pb
 		home, seq = map(int, sys.argv[1].split("."))
 		job, gens = home << 32 | seq, range(4)
+		greeting = pb.MSG_HELLO, pb.Hello(protocol=2, info=pb.NodeInfo())
 
 		def ask(*messages, silence=60):
 		    "Returns the data received until a close or a timeout, and whether the daemon closed."
@@ -136,7 +137,7 @@ no_attaching() {
 		    s.settimeout(silence)
 		    got = b""
 		    try:
-		        for typ, m in messages:
+		        for typ, m in (greeting,) + messages:
 		            body = m if isinstance(m, bytes) else m.SerializeToString()
 		            s.sendall(struct.pack("<IHH", len(body), typ, 0) + body)
 		        while True:

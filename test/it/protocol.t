@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that programs with unequal numbers of the protocol refuse each other (common/protocol.h).
-# everyday: a node of another protocol is refused and named, and its jobs are neither given up nor run twice
+# everyday: a node of another protocol is refused and named, and its jobs are not given up; commands; guests
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 3
@@ -44,7 +44,7 @@ not_dead() {
 	wait_for 10 job_more_lines beats 0
 	speaks 1000
 	lab sh n1 mosix-run -n n3 sleep 12
-	assert_eq "$(see n1 n2)" alive
+	assert_eq "$(see n1 n2)" unlinked
 	fails job_ended beats
 	speaks 0
 	lab sh -u alice n1 touch work/beats/stop
@@ -52,3 +52,28 @@ not_dead() {
 	assert_eq "$(job_lines beats)" 1 "starts of the job"
 }
 try "a refused node does not count as dead, and its job goes on" not_dead
+
+commands() {
+	local told="MOSIX $release, which cannot work with the running mosixd $release.*mosixctl upgrade"
+	test_number control/protocol 1000 n1
+	trap 'lab sh n1 rm /run/mosix-fail/control.protocol' EXIT
+	assert_match "$(fails lab sh n1 mosixctl ps 2>&1)" "$told"
+	assert_match "$(fails lab sh -u alice n1 mosix-run touch ran 2>&1)" "$told"
+	fails lab sh -u alice n1 test -e ran
+}
+try "mosixd refuses a command of another protocol" commands
+
+is_kept_out() { lab sh n2 journalctl -u mosixd | grep "Job $1 runs here under another release.*mosixctl upgrade"; }
+other_guest() {
+	local job
+	test_number guests/protocol 1000 n2
+	job=$(lab sh -u alice n2 mosix-run -d -h sh -c 'until [ -e go ]; do sleep 0.1; done; : >done')
+	lab sh n2 rm /run/mosix-fail/guests.protocol
+	fails lab sh n2 systemctl restart mosixd
+	wait_for 10 is_kept_out "$job"
+	lab sh -u alice n2 touch go
+	wait_for 10 lab sh -u alice n2 test -e 'done'
+	lab sh n2 sh -c 'kill -KILL $(pgrep -x mosix-standby) $(pgrep -x mosix-guest)'
+	wait_for 30 lab sh n2 mosixctl status
+}
+try "mosixd does not start beside a job of another protocol, which runs on" other_guest

@@ -43,6 +43,7 @@ Path("opened").touch()
 await_file("hung")
 daemon = socket.socket(socket.AF_UNIX)
 daemon.connect("/run/mosix/control.sock")
+daemon.sendall(struct.pack("<IHH4B", 4, 1, 0, 0x08, 2, 0x22, 0))  # a Hello of protocol 2
 empty_start = struct.pack("<IHH", 0, JOB_START, HAS_FD)
 if kind == "file":
     socket.send_fds(daemon, [empty_start], [file] * 8)

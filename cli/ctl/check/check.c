@@ -148,6 +148,7 @@ static int ask_all(struct ctl *ctl, struct round *r)
 
 		n->number = row->node;
 		n->self = row->self;
+		n->is_refused = row->is_refused;
 		n->name = row->name && *row->name ? row->name : row->address;
 		n->state = row->state ? row->state : "";
 		n->version = node_version_of(row);

@@ -13,6 +13,7 @@
 #include "cli/ctl/check/judge_priv.h"
 #include "common/array.h"
 #include "common/config/settings.h"
+#include "common/protocol.h"
 
 #define CLOCK_MS 1000 /* tolerated skew: file times are compared between nodes */
 
@@ -241,6 +242,19 @@ static void add_absent(const struct checked_node *nodes, size_t count, const str
 			n->name));
 }
 
+static void add_refused(const struct checked_node *nodes, size_t count,
+			const struct checked_node *n, struct findings *f)
+{
+	for (const struct checked_node *self = nodes; self < nodes + count; self++)
+		if (self->self)
+			finding_add(
+				f, "nodes", false,
+				format_text("%s has MOSIX %s, which cannot work with the %s of %s",
+					    n->name, n->version ? n->version : "?",
+					    self->version ? self->version : "?", self->name),
+				format_text(PROTOCOL_REMEDY));
+}
+
 static void judge_nodes(const struct checked_node *nodes, size_t count, struct findings *f)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -249,7 +263,9 @@ static void judge_nodes(const struct checked_node *nodes, size_t count, struct f
 		/* A node that left in an orderly way was switched off or is restarting. */
 		if (n->report || !strcmp(n->state, "left"))
 			continue;
-		if (n->error)
+		if (n->is_refused && !strcmp(n->state, "alive"))
+			add_refused(nodes, count, n, f);
+		else if (n->error)
 			finding_add(f, "nodes", false, format_text("%s: %s", n->name, n->error),
 				    format_text("on %s: journalctl -u mosixd", n->name));
 		else

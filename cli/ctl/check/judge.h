@@ -20,6 +20,7 @@ struct checked_node {
 	json_t *report;    /* borrowed; NULL = none */
 	uint32_t number;
 	bool self;
+	bool is_refused; /* for its MOSIX_PROTOCOL */
 	/* Local wall-clock times, in milliseconds, of the request and of the reply. */
 	int64_t asked_ms, answered_ms;
 };

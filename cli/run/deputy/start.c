@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "cli/base/daemon_client.h"
 #include "cli/run/deputy/descriptors.h"
 #include "cli/run/deputy/job_start.h"
 #include "common/clock.h"
@@ -61,6 +62,8 @@ static int wait_for_answer(const struct start_parts *p, int64_t until_ms, bool *
 			signals_release_late(p->signals);
 		if (r == 0 || r == -ETIMEDOUT)
 			continue;
+		if (!until_ms && client_check_release(e) < 0)
+			return RUN_EXIT_FAILED;
 		/* ECONNRESET means that the daemon closed the socket before it read the request. */
 		may_exist = until_ms || (r != -ECONNRESET &&
 					 !chan_has_lost_output(connection_daemon(p->connection)));

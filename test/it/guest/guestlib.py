@@ -11,6 +11,7 @@ import mosix_pb2 as pb
 
 GUEST = os.environ.get("MOSIX_GUEST", "/usr/libexec/mosix/mosix-guest")
 GUEST_SOCK = "/run/mosix/guest.sock"
+PROTOCOL = 2  # of common/protocol.h
 IN, OUT, ERR, TTY_IN, TTY_OUT, CONTROL = range(6)
 DATA, ACK, EOF, HELLO, BROKEN, SIGNAL, WINSIZE, TERMIOS, STOPPED, CONT, ENDED, GROUND = range(1, 13)
 WINDOW = 256 << 10
@@ -207,7 +208,7 @@ class Guest:
         self.chan = Chan(a)
         self.send(pb.MSG_GUEST_ASSIGN,
                   pb.GuestAssign(job=job, gen=gen, cgroup=cgroup, tree=remote or "/",
-                                 log_level=7 if debug_log else None))
+                                 protocol=PROTOCOL, log_level=7 if debug_log else None))
 
     def send(self, typ, m=None, fd=None):
         self.chan.send(typ, m.SerializeToString() if m is not None else b"", fd)

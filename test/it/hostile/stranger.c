@@ -81,7 +81,7 @@ int dial(const struct target *t)
 const char *label(const struct target *t)
 {
 	if (t->kind == PREAMBLE_RELAY)
-		return "relay";
+		return PROTOCOL_RELAY_LABEL;
 	return t->kind == PREAMBLE_MFS ? "mfs" : "peer";
 }
 
@@ -236,10 +236,10 @@ static void send_hello(struct chan *c, const struct target *t, uint32_t version)
 	Mosix__NodeInfo info = MOSIX__NODE_INFO__INIT;
 	Mosix__Hello m = MOSIX__HELLO__INIT;
 
-	info.has_node = m.has_version_min = m.has_version_max = true;
+	info.has_node = m.has_protocol = true;
 	info.node = t->as;
 	info.name = (char *)"stranger";
-	m.version_min = m.version_max = version;
+	m.protocol = version;
 	m.info = &info;
 	if (msg_send(c, MOSIX__MSG_TYPE__MSG_HELLO, &m.base, -1) < 0)
 		die("out of memory");

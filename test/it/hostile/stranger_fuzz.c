@@ -272,9 +272,9 @@ static size_t hello_frame(uint8_t *buf, uint32_t as)
 	Mosix__Hello m = MOSIX__HELLO__INIT;
 	size_t len;
 
-	info.has_node = m.has_version_min = m.has_version_max = true;
+	info.has_node = m.has_protocol = true;
 	info.node = as;
-	m.version_min = m.version_max = MOSIX_PROTOCOL;
+	m.protocol = MOSIX_PROTOCOL;
 	m.info = &info;
 	len = mosix__hello__pack(&m, buf + HEADER);
 	put_header(buf, (uint32_t)len, MOSIX__MSG_TYPE__MSG_HELLO, 0);
@@ -326,7 +326,8 @@ void fuzz_local(const struct target *t, unsigned int count)
 
 	while (count--) {
 		struct stream *s = dial_secure(t);
-		bool ok = true;
+		bool ok = kind != CONN_FROM_USER || !random_below(10) ||
+			  send_and_drain(s, buf, hello_frame(buf, 0));
 
 		for (uint32_t i = 0, n = random_below(FRAMES); ok && i < n; i++) {
 			size_t len = wild_frame(buf, kind, i ? PHASE_OPEN : PHASE_START);

@@ -458,6 +458,8 @@ static void serve(int fd)
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	if (stream_new_plain(&s, fd) < 0 || chan_new(&c, s, CHAN_FRAME_MAX, 8u << 20) < 0)
 		die("chan_new");
+	if (chan_recv(c, &f, -1) < 0 || f.type != MOSIX__MSG_TYPE__MSG_HELLO)
+		exit(0);
 	while (chan_recv(c, &f, -1) >= 0) {
 		_cleanup_(msg_freep) Mosix__Request *q = NULL;
 		_cleanup_(msg_freep) Mosix__JobStart *m = NULL;

@@ -631,13 +631,24 @@ static uint64_t redialled(int fd)
 	return job;
 }
 
+static bool take_hello(int fd)
+{
+	uint8_t buf[UINT8_MAX];
+
+	return recv(fd, buf, CHAN_HEADER, MSG_WAITALL) == CHAN_HEADER &&
+	       buf[4] == MOSIX__MSG_TYPE__MSG_HELLO && recv(fd, buf, buf[0], MSG_WAITALL) > 0;
+}
+
 static void serve(int fd)
 {
 	static struct stream *jobs[1 << 16];
 	static uint32_t seq;
-	uint64_t job = redialled(fd);
+	uint64_t job;
 	int pair[2];
 
+	if (!take_hello(fd))
+		return;
+	job = redialled(fd);
 	if (job && jobid_seq(job) <= seq) {
 		stream_write_fd(jobs[jobid_seq(job)], "", 1, fd);
 		return;

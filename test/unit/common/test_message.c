@@ -43,7 +43,7 @@ static void test_unknown_fields(void **state)
 	Mosix__Hello *m = msg_unpack(&mosix__hello__descriptor, body, sizeof(body));
 
 	assert_non_null(m);
-	assert_int_equal(m->version_min, 9);
+	assert_int_equal(m->protocol, 9);
 	msg_free(m);
 }
 
