@@ -14,12 +14,9 @@
 #include <sys/param.h>
 
 #include "common/array.h"
-#include "common/cleanup.h"
 #include "common/fail_point.h"
-#include "common/word_list.h"
 
 #define NAMED_MAX 8 /* most missing flags that a message names */
-#define KERNEL_FLAGS "flags\t\t:"
 
 #define XSAVE_LEAF 0xdu
 #define XSAVE_LEGACY_SIZE 576u /* x87, SSE and the header */
@@ -27,17 +24,12 @@
 #define VIA_LEAVES 0xc0000000u
 #define KERNEL_ALLOWS_FSGSBASE 0x2u /* in AT_HWCAP2 */
 
-/*
- * Older releases compare the flags of /proc/cpuinfo. A feature that Linux 6.7 does not show there
- * gets a prefix, so that they ignore it; those before 0.3.0 ignore any that begins with "cqm".
- * Every list from CPUID has the flag FROM_CPUID.
- */
-#define UNSHOWN "cqm:"
-#define FROM_CPUID UNSHOWN "cpuid"
+/* Some flags in records and checkpoints have this before their names. */
+#define STORED_PREFIX "cqm:"
 
 enum cpuid_register { EAX, EBX, ECX, EDX };
 
-/* The features that stand for instructions of programs. */
+/* The features that stand for instructions of programs. A new one raises MOSIX_PROTOCOL. */
 static const struct feature {
 	const char *name;
 	uint32_t leaf;
@@ -108,22 +100,22 @@ static const struct feature {
 	{"avx512_fp16", 7, 0, EDX, 23, XCR0_AVX512},
 	{"amx_tile", 7, 0, EDX, 24, XCR0_AMX},
 	{"amx_int8", 7, 0, EDX, 25, XCR0_AMX},
-	{UNSHOWN "sha512", 7, 1, EAX, 0, XCR0_AVX},
-	{UNSHOWN "sm3", 7, 1, EAX, 1, XCR0_AVX},
-	{UNSHOWN "sm4", 7, 1, EAX, 2, XCR0_AVX},
-	{UNSHOWN "rao_int", 7, 1, EAX, 3, 0},
+	{"sha512", 7, 1, EAX, 0, XCR0_AVX},
+	{"sm3", 7, 1, EAX, 1, XCR0_AVX},
+	{"sm4", 7, 1, EAX, 2, XCR0_AVX},
+	{"rao_int", 7, 1, EAX, 3, 0},
 	{"avx_vnni", 7, 1, EAX, 4, XCR0_AVX},
 	{"avx512_bf16", 7, 1, EAX, 5, XCR0_AVX512},
-	{UNSHOWN "cmpccxadd", 7, 1, EAX, 7, 0},
-	{UNSHOWN "amx_fp16", 7, 1, EAX, 21, XCR0_AMX},
-	{UNSHOWN "avx_ifma", 7, 1, EAX, 23, XCR0_AVX},
-	{UNSHOWN "movrs", 7, 1, EAX, 31, 0},
-	{UNSHOWN "avx_vnni_int8", 7, 1, EDX, 4, XCR0_AVX},
-	{UNSHOWN "avx_ne_convert", 7, 1, EDX, 5, XCR0_AVX},
-	{UNSHOWN "amx_complex", 7, 1, EDX, 8, XCR0_AMX},
-	{UNSHOWN "avx_vnni_int16", 7, 1, EDX, 10, XCR0_AVX},
-	{UNSHOWN "avx10", 7, 1, EDX, 19, XCR0_AVX512},
-	{UNSHOWN "apx", 7, 1, EDX, 21, XCR0_APX},
+	{"cmpccxadd", 7, 1, EAX, 7, 0},
+	{"amx_fp16", 7, 1, EAX, 21, XCR0_AMX},
+	{"avx_ifma", 7, 1, EAX, 23, XCR0_AVX},
+	{"movrs", 7, 1, EAX, 31, 0},
+	{"avx_vnni_int8", 7, 1, EDX, 4, XCR0_AVX},
+	{"avx_ne_convert", 7, 1, EDX, 5, XCR0_AVX},
+	{"amx_complex", 7, 1, EDX, 8, XCR0_AMX},
+	{"avx_vnni_int16", 7, 1, EDX, 10, XCR0_AVX},
+	{"avx10", 7, 1, EDX, 19, XCR0_AVX512},
+	{"apx", 7, 1, EDX, 21, XCR0_APX},
 	{"xsaveopt", XSAVE_LEAF, 1, EAX, 0, XCR0_SSE},
 	{"xsavec", XSAVE_LEAF, 1, EAX, 1, XCR0_SSE},
 	{"xgetbv1", XSAVE_LEAF, 1, EAX, 2, XCR0_SSE},
@@ -151,9 +143,6 @@ static const struct feature {
 	{"phe_en", VIA_LEAVES + 1, 0, EDX, 11, 0},
 	{"pmm_en", VIA_LEAVES + 1, 0, EDX, 13, 0},
 };
-
-/* Older releases send every flag of their kernel, and newer ones may know further features. */
-static const char *const instruction_families[] = {"amx", "apx", "avx", NULL};
 
 static int compare_flags(const void *a, const void *b)
 {
@@ -258,33 +247,12 @@ static int merge_flags(char *const *a, size_t na, char *const *b, size_t nb, str
 	return 0;
 }
 
-bool cpu_flag_is_from_cpuid(const char *flag)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
-		if (strcmp(features[i].name, flag) == 0)
-			return true;
-	return strcmp(flag, "fsgsbase") == 0 || strncmp(flag, UNSHOWN, strlen(UNSHOWN)) == 0;
-}
-
-/* Returns the line of flags in /proc/cpuinfo, which the caller frees, or NULL. */
-static char *read_kernel_flags(void)
-{
-	_cleanup_file_ FILE *f = fopen("/proc/cpuinfo", "re");
-	_cleanup_free_ char *line = NULL;
-	size_t size = 0;
-
-	while (f && getline(&line, &size, f) > 0)
-		if (strncmp(line, KERNEL_FLAGS, strlen(KERNEL_FLAGS)) == 0)
-			return steal_ptr(line);
-	return NULL;
-}
-
 int cpu_read(struct cpu *ret)
 {
-	_cleanup_free_ char *line = read_kernel_flags();
-	char *rest = line ? line + strlen(KERNEL_FLAGS) : NULL;
-	struct cpu c = {.xfeatures = cpu_xcr0(), .xsave_size = cpu_xsave_size()};
-	const char *names[CPU_FLAGS_MAX + 1] = {NULL};
+	struct cpu c = {.xfeatures = cpu_xcr0(),
+			.xsave_size = cpu_xsave_size(),
+			.registers = CPU_REGISTERS_ADAPTABLE};
+	const char *names[ARRAY_SIZE(features) + 2];
 	size_t count = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
@@ -293,15 +261,7 @@ int cpu_read(struct cpu *ret)
 	if (getauxval(AT_HWCAP2) & KERNEL_ALLOWS_FSGSBASE)
 		names[count++] = "fsgsbase";
 	if (TEST_NUMBER("node/more-instructions", 0))
-		names[count++] = UNSHOWN "avx_future";
-	if (TEST_NUMBER("node/adapts-registers", 1)) {
-		c.registers = CPU_REGISTERS_ADAPTABLE;
-		names[count++] = FROM_CPUID;
-	}
-	/* Releases before 0.3.0 take most flags of the kernel for features that a job needs. */
-	for (const char *flag; count < CPU_FLAGS_MAX && (flag = strsep(&rest, " \n"));)
-		if (*flag && !cpu_flag_is_from_cpuid(flag) && !word_list_has(names, flag))
-			names[count++] = flag;
+		names[count++] = "lwp"; /* which no current CPU has */
 	qsort(names, count, sizeof(*names), compare_flags);
 	if (merge_flags((char *const *)names, count, NULL, 0, &c) < 0) {
 		cpu_done(&c);
@@ -328,11 +288,6 @@ static bool has_flag(const struct cpu *c, const char *flag)
 {
 	return c->flag_count &&
 	       bsearch(&flag, c->flags, c->flag_count, sizeof(*c->flags), compare_flags);
-}
-
-bool cpu_is_from_cpuid(const struct cpu *c)
-{
-	return has_flag(c, FROM_CPUID);
 }
 
 static enum cpu_registers registers_after(const struct cpu *job, const struct cpu *node)
@@ -365,39 +320,25 @@ int cpu_add_node(struct cpu *job, const struct cpu *node)
 
 static const char *without_prefix(const char *flag)
 {
-	return strncmp(flag, UNSHOWN, strlen(UNSHOWN)) == 0 ? flag + strlen(UNSHOWN) : flag;
+	return strncmp(flag, STORED_PREFIX, strlen(STORED_PREFIX)) == 0
+		       ? flag + strlen(STORED_PREFIX)
+		       : flag;
 }
 
-/* True if a program on @from may use the instructions of @flag, and @to can tell of them. */
-static bool is_instruction_flag(const char *flag, const struct cpu *from, const struct cpu *to)
+/* True if a program on @from may use instructions of @flag. Stored lists have other flags too. */
+static bool is_instruction_flag(const char *flag, const struct cpu *from)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++) {
 		const uint64_t sets = features[i].sets;
 
 		/*
 		 * Any CPU takes the instructions of MPX, and ignores them unless MPX is on.
-		 * /proc/cpuinfo may name instructions whose registers are off.
+		 * A stored list may name instructions whose registers are off.
 		 */
-		if (strcmp(without_prefix(features[i].name), flag) == 0)
+		if (strcmp(features[i].name, flag) == 0)
 			return sets != XCR0_MPX && !(from->xfeatures && sets & ~from->xfeatures);
 	}
-	if (strcmp(flag, "fsgsbase") == 0 || without_prefix(flag) != flag)
-		return true;
-	/* A later kernel has shown it to an older release. */
-	return !cpu_is_from_cpuid(to) && word_list_has_prefix_of(instruction_families, flag);
-}
-
-static bool lacks_instruction(const struct cpu *from, const struct cpu *c, const char *flag)
-{
-	char unshown[64];
-
-	if (has_flag(c, flag) || !is_instruction_flag(flag, from, c))
-		return false;
-	if (without_prefix(flag) != flag)
-		return cpu_is_from_cpuid(c); /* an older node cannot tell */
-	/* A later kernel has shown it to an older release. */
-	snprintf(unshown, sizeof(unshown), UNSHOWN "%s", flag);
-	return !has_flag(c, unshown);
+	return strcmp(flag, "fsgsbase") == 0;
 }
 
 size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[CPU_LIST_MAX])
@@ -407,16 +348,16 @@ size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[
 
 	*list = '\0';
 	for (size_t i = 0; i < from->flag_count; i++) {
-		const char *f = from->flags[i];
+		const char *f = without_prefix(from->flags[i]);
 
 		/* Most nodes have the same list, and each start compares it. */
 		if (i < to->flag_count && strcmp(to->flags[i], f) == 0)
 			continue;
-		if (!lacks_instruction(from, to, f))
+		if (has_flag(to, f) || !is_instruction_flag(f, from))
 			continue;
 		if (missing < NAMED_MAX && len < size)
 			len += (size_t)snprintf(list + len, size - len, "%s%.32s",
-						missing ? ", " : "", without_prefix(f));
+						missing ? ", " : "", f);
 		missing++;
 	}
 	return missing;
@@ -445,12 +386,6 @@ static bool has_suitable_registers(const struct cpu *from, const struct cpu *to,
 			"The CPU of node %s saves other registers (XCR0 0x%llx, %u bytes), and the "
 			"job has run under a MOSIX that is too old for that: " CPU_OWN_KIND ".",
 			name, (unsigned long long)to->xfeatures, to->xsave_size);
-	else if (to->registers == CPU_REGISTERS_FIXED &&
-		 (!is_same || from->registers == CPU_REGISTERS_ADAPTED))
-		err_set(e, -ENOTSUP,
-			"Node %s has a MOSIX that cannot adapt a job to the registers of its CPU: "
-			"upgrade it, or " CPU_OWN_KIND ".",
-			name);
 	else
 		return true;
 	return false;

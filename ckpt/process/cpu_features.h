@@ -38,8 +38,8 @@
 
 /* The journal stores these numbers. */
 enum cpu_registers {
-	CPU_REGISTERS_FIXED,     /* a node of an older release, or a job that has run on one */
-	CPU_REGISTERS_ADAPTABLE, /* any other node; a job that has known one layout */
+	CPU_REGISTERS_FIXED,     /* only in stored data: a job whose images do not name their CPU */
+	CPU_REGISTERS_ADAPTABLE, /* a node; a job that has known one layout */
 	CPU_REGISTERS_ADAPTED,   /* a job that has known several; so may its checkpoints */
 };
 
@@ -57,8 +57,6 @@ struct cpu {
 /* Returns 0 or -ENOMEM. */
 int cpu_read(struct cpu *ret);
 void cpu_done(struct cpu *c);
-/* False for the further flags of the kernel, which cpu_read() lists only for older releases. */
-bool cpu_flag_is_from_cpuid(const char *flag);
 uint64_t cpu_xcr0(void);
 uint32_t cpu_xsave_size(void);
 /* Returns how many bytes XSAVE needs here for those of the register @sets that this CPU has. */
@@ -70,8 +68,6 @@ bool cpu_has_layout(uint64_t sets, uint32_t size);
 
 /* The result borrows the flags. */
 struct cpu cpu_of_node(const Mosix__NodeInfo *info);
-/* True if @c has the flags of a release that reads CPUID. Those releases also adapt registers. */
-bool cpu_is_from_cpuid(const struct cpu *c);
 /* Notes that @job runs on @node from now on. Returns 0, -EPROTO or -ENOMEM. */
 int cpu_add_node(struct cpu *job, const struct cpu *node);
 

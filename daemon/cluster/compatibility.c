@@ -110,8 +110,7 @@ uint32_t compatibility_own_class(const struct mosixd *d)
 		return h;
 	h = XXH32(&info->xfeatures, sizeof(info->xfeatures), info->xsave_size);
 	for (size_t i = 0; i < info->n_cpu_flags; i++)
-		if (cpu_flag_is_from_cpuid(info->cpu_flags[i]))
-			h = XXH32(info->cpu_flags[i], strlen(info->cpu_flags[i]) + 1, h);
+		h = XXH32(info->cpu_flags[i], strlen(info->cpu_flags[i]) + 1, h);
 	h += !h;
 	return h;
 }

@@ -78,8 +78,7 @@ static int set_cpu(Mosix__NodeInfo *m)
 	m->xfeatures = cpu.xfeatures;
 	m->has_xsave_size = true;
 	m->xsave_size = cpu.xsave_size;
-	m->has_adapts_registers = true;
-	m->adapts_registers = cpu.registers != CPU_REGISTERS_FIXED;
+	m->has_adapts_registers = m->adapts_registers = true;
 	m->cpu_flags = cpu.flags;
 	m->n_cpu_flags = cpu.flag_count;
 	return 0;

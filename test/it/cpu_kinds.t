@@ -244,20 +244,3 @@ balanced() {
 	alice mosixctl kill "$job"
 }
 ! campaign || try "balancing takes no job where it could not come home from, but a drain does" balanced
-
-older_release() {
-	test_number node/adapts-registers 0 n2 n3
-	restart n2
-	restart n3
-	started plain -n n1
-	refused 'n2 has a MOSIX that cannot adapt' alice mosixctl migrate "$job" n2
-	refused 'n2 has a MOSIX that cannot adapt' alice mosix-run -d -n n2 --restore saved
-	assert_match "$(lab sh n1 mosixctl check)" 'cannot move to n2, nor the other way'
-	moved n3
-	moved n1
-	test_number node/adapts-registers 1 n2
-	restart n2
-	refused 'has run under a MOSIX that is too old' alice mosixctl migrate "$job" n2
-	ends_well 1
-}
-try "a node of an older release exchanges jobs only with its own kind" older_release

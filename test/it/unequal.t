@@ -175,16 +175,3 @@ assert call(158, 0x1022, ctypes.byref(permitted)) == 0 and permitted.value >> 18
 	job_wait amx 20
 }
 try "a job keeps its permission to use AMX, or does not move" amx_permission
-
-size_not_reported() {
-	job_dir cpus
-	job_start cpus -n n1 -- "sleep 1000"
-	test_number node/xsave-size 0 n2
-	test_number node/adapts-registers 0 n2
-	restart_n2
-	job_move cpus n2
-	job_move cpus n1
-	lab sh n1 mosixctl kill "$(job_id cpus)"
-	wait_for 10 job_ended cpus
-}
-try "jobs move to and from an older node, which reports its registers but not their size" size_not_reported

@@ -36,8 +36,7 @@ static bool read_cpu(const json_t *report, struct cpu *ret)
 	ret->flag_count = count;
 	ret->xfeatures = (uint64_t)json_integer_value(json_object_get(report, "xfeatures"));
 	ret->xsave_size = (uint32_t)json_integer_value(json_object_get(report, "xsave_size"));
-	if (ret->flags && cpu_is_from_cpuid(ret))
-		ret->registers = CPU_REGISTERS_ADAPTABLE;
+	ret->registers = CPU_REGISTERS_ADAPTABLE;
 	return ret->flags;
 }
 
@@ -79,18 +78,8 @@ static void judge_direction(const struct kind *from, const struct kind *to, stru
 
 static void judge_pair(const struct kind *a, const struct kind *b, struct findings *f)
 {
-	if (cpu_has_same_registers(&a->cpu, &b->cpu) ||
-	    (a->cpu.registers != CPU_REGISTERS_FIXED && b->cpu.registers != CPU_REGISTERS_FIXED)) {
-		judge_direction(a, b, f);
-		judge_direction(b, a, f);
-		return;
-	}
-	finding_add(f, "cpus", true,
-		    format_text("jobs that have run on %s cannot move to %s, nor the other way: "
-				"the CPUs have different registers (XSAVE)",
-				a->nodes.text, b->nodes.text),
-		    format_text("upgrade MOSIX on all nodes, or start each job on the kind of node "
-				"where it is to stay (mosix-run --on)"));
+	judge_direction(a, b, f);
+	judge_direction(b, a, f);
 }
 
 void judge_cpus(const struct checked_node *nodes, size_t count, struct findings *f)

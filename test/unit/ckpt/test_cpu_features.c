@@ -67,28 +67,24 @@ static void test_many_missing(void **state)
 	assert_null(strstr(e.text, "xop"));
 }
 
-static void test_flags_that_linux_hides(void **state)
+static void test_stored_prefix(void **state)
 {
 	struct err e;
 
-	assert_false(subset("cqm:avx_ifma cqm:cpuid", "cqm:cpuid", &e));
+	assert_false(subset("cqm:avx_ifma cqm:cpuid", "fpu", &e));
 	assert_non_null(strstr(e.text, "(avx_ifma)"));
-	assert_true(subset("cqm:avx_ifma cqm:cpuid fpu", "fpu smep", NULL));
-	assert_true(subset("avx_ifma", "cqm:avx_ifma cqm:cpuid", NULL));
-	assert_false(subset("avx_ifma", "cqm:cpuid", NULL));
+	assert_true(subset("cqm:avx_ifma cqm:cpuid fpu", "avx_ifma fpu", NULL));
 }
 
 /* The record of an older release must suit the very machine on which it was made. */
 static void test_flags_that_only_linux_shows(void **state)
 {
-	struct cpu old = parse("avx avx512bw"), own = parse("avx cqm:cpuid");
+	struct cpu old = parse("avx avx512bw"), own = parse("avx");
 
 	old.xfeatures = own.xfeatures = XCR0_SSE | XCR0_AVX;
 	assert_true(cpu_is_suitable(&old, &own, "n2", NULL));
 	old.xfeatures = own.xfeatures = XCR0_SSE | XCR0_AVX | XCR0_AVX512;
 	assert_false(cpu_is_suitable(&old, &own, "n2", NULL));
-	assert_true(subset("avx_of_a_later_kernel", "cqm:cpuid", NULL));
-	assert_false(subset("avx_of_a_later_kernel", "fpu", NULL));
 	cpu_done(&old);
 	cpu_done(&own);
 }
@@ -127,10 +123,7 @@ static void test_older_releases(void **state)
 	const struct cpu without_size = {.xfeatures = 0x2e7};
 
 	assert_false(suits(older(haswell), zen4));
-	assert_false(suits(haswell, older(zen4)));
-	assert_false(suits(icelake, older(zen4)));
-	assert_false(suits(older(skylake), older(icelake)));
-	assert_true(suits(zen4, older(zen4)));
+	assert_false(suits(older(skylake), icelake));
 	assert_true(suits(older(zen4), zen4));
 	assert_true(cpu_is_same_kind(&without_size, &icelake));
 }
@@ -149,12 +142,10 @@ static void test_way_of_a_job(void **state)
 	add_node(&job, skylake, "smep");
 	add_node(&job, skylake, "smap");
 	assert_int_equal(job.flag_count, 2);
-	assert_true(suits(job, older(skylake)));
 	add_node(&job, zen4, "smep");
 	assert_true(cpu_has_same_registers(&job, &zen4));
 	assert_true(suits(job, icelake));
-	/* Its last checkpoint may come from the first CPU. */
-	assert_false(suits(job, older(zen4)));
+	assert_int_equal(job.registers, CPU_REGISTERS_ADAPTED);
 	cpu_done(&job);
 
 	add_node(&job, older(haswell), "smep");
@@ -171,15 +162,7 @@ static void test_layout(void **state)
 	assert_int_equal(cpu_xsave_size_for(~UINT64_C(0)), cpu_xsave_size());
 }
 
-static bool has(const struct cpu *c, const char *flag)
-{
-	for (size_t i = 0; i < c->flag_count; i++)
-		if (strcmp(c->flags[i], flag) == 0)
-			return true;
-	return false;
-}
-
-/* An older release on the same CPU reports these flags. The kernel may hide some. */
+/* A stored list from the same CPU may have these flags. The kernel may hide some. */
 static void test_covers_cpuinfo(void **state)
 {
 	_cleanup_free_ char *text = NULL;
@@ -195,8 +178,6 @@ static void test_covers_cpuinfo(void **state)
 	assert_string_equal(list, "");
 	if (cpu_list_missing(&own, &old, list))
 		print_message("this kernel hides %s\n", list);
-	/* Releases before 0.3.0 demand this flag of any node. */
-	assert_true(has(&own, "sep"));
 	cpu_done(&old);
 	cpu_done(&own);
 }
@@ -220,7 +201,7 @@ int main(void)
 		cmocka_unit_test(test_invisible),
 		cmocka_unit_test(test_many_missing),
 		cmocka_unit_test(test_registers),
-		cmocka_unit_test(test_flags_that_linux_hides),
+		cmocka_unit_test(test_stored_prefix),
 		cmocka_unit_test(test_flags_that_only_linux_shows),
 		cmocka_unit_test(test_older_releases),
 		cmocka_unit_test(test_way_of_a_job),
