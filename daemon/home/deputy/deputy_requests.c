@@ -84,7 +84,7 @@ static struct job *find_restored_child(struct client *c)
 	return j && j->spec->parent && j->spec->restore_file ? j : NULL;
 }
 
-/* Makes @c the deputy of an automatic child if the present one has forked it. */
+/* Makes @c the deputy of a job that may have orphans, if the present one has forked it. */
 static void take_successor(const struct client *c)
 {
 	struct process p = PROCESS_NULL;
@@ -93,8 +93,8 @@ static void take_successor(const struct client *c)
 
 	while (j && (j->deputy.pid != parent || j->deputy.pidfd < 0))
 		j = j->hh.next;
-	if (!j || !j->spec->automatic || j->spec->uid != c->uid || process_has_ended(&j->deputy) ||
-	    process_copy(&p, &c->process) < 0)
+	if (!j || !(j->spec->automatic || j->spec->wait_all) || j->spec->uid != c->uid ||
+	    process_has_ended(&j->deputy) || process_copy(&p, &c->process) < 0)
 		return;
 	ev_io_stop(j->d->loop, &j->deputy_died);
 	process_close(&j->deputy);
