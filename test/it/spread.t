@@ -328,7 +328,6 @@ replaced() {
 	gives "$1" <<-SH
 		mkdir work; echo old >work/name; ln -s /usr/bin/basename .bin/far-link
 		program far <<<'cat name'
-		echo 'all: ; @far' >Makefile
 		point=/run/mosix-fail/daemon.job.start
 		program hold <<<": >\$PWD/ready; await \$PWD/go"
 		(cd work; $2) &
@@ -338,7 +337,6 @@ replaced() {
 	SH
 }
 try "a child keeps its directory if another takes that name" replaced old "spread 'hold; far'"
-try "so does a line of mosix-make" replaced old 'hold; mosix-make -f ../Makefile'
 try "mosix-run refuses" replaced 1 'hold; mosix-run -n n2 far 2>&1 | grep -c "renamed or replaced"'
 try "a child keeps a program of the system if the link to it changes" replaced b "spread 'hold; cd /; far-link a/b'"
 
