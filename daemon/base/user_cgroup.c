@@ -102,10 +102,6 @@ static void limit_swap(const char *cgroup, const struct cgroup_limit *memory)
 static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
 {
 	struct cgroup_limit limits[LIMITS];
-	char before[32];
-	const bool had_memory_limit =
-		kernel_file_read(cgroup, "memory.max", before, sizeof(before)) &&
-		strcmp(before, "max\n") != 0;
 	int result = 0;
 
 	configured_limits(d, limits);
@@ -129,9 +125,7 @@ static int set_limits(const struct mosixd *d, const char *cgroup, struct err *e)
 					 "%s controller to mosixd, or remove the limit",
 					 l->file, strerror(-r), l->controller);
 	}
-	/* Jobs that an older release has started under a limit may count on swap. */
-	if (!had_memory_limit || !is_limit_set(&limits[0]))
-		limit_swap(cgroup, &limits[0]);
+	limit_swap(cgroup, &limits[0]);
 	return result;
 }
 

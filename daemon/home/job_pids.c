@@ -144,10 +144,7 @@ static struct pid_block choose_block(struct pid_view v)
 	return b;
 }
 
-/*
- * A mosix-run that proposes no PIDs is too old for a block. But none proposes any for a detached
- * job of the queue.
- */
+/* A job gets a block if its mosix-run has proposed PIDs, or if it waits detached in the queue. */
 int job_pids_choose(Mosix__JobStart *m, struct err *e)
 {
 	struct pid_view v = {.min = INIT_PIDS_MIN,

@@ -9,7 +9,7 @@
 
 #define AGE_UNIT_MS 20u
 /*
- * An entry cannot grow, because older nodes would drop its datagram. They pass unknown flags on, so
+ * An entry cannot grow, because all protocols share the format. Nodes pass unknown flags on, so
  * the top four say how many sixteenths of the CPUs are further hyperthreads.
  */
 #define THREADS_SHIFT 12

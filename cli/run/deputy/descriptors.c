@@ -114,7 +114,7 @@ void descriptors_serve(struct user_descriptors *ud, const struct run_opts *o,
 		outputs_relay_files(outputs);
 	if (!taken) {
 		user_descriptors_lose(ud);
-		say_lost(ud, voice, "because mosixd is too old where the job runs");
+		say_lost(ud, voice, "which mosixd has not passed on");
 		return;
 	}
 	user_descriptors_let_go(ud);

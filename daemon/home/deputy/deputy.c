@@ -166,7 +166,7 @@ void job_send_ended(struct job *j)
 	m.job = j->id;
 	m.gen = j->copy.gen;
 	m.status = j->end.status;
-	/* An older deputy would wait for the rest of a parked job's output. */
+	/* Otherwise the deputy would wait for the rest of a parked job's output. */
 	m.has_parked = m.parked = !j->copy.node && !j->end.lost;
 	m.lost = j->end.lost || m.parked;
 	m.has_cpu_usec = m.has_max_rss = true;

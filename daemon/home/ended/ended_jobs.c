@@ -361,7 +361,7 @@ void ended_jobs_report(struct mosixd *d, const struct requester *who, bool all, 
 bool ended_jobs_explain(struct mosixd *d, const struct requester *who, uint64_t job)
 {
 	const struct ended_job *x = ended_job_find(d, job);
-	char *reason = (char *)"It has ended."; /* all that an older mosixctl shows */
+	char *reason = (char *)"It has ended.";
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	Mosix__JobRow row, *list = &row;
 

@@ -173,19 +173,6 @@ binding() {
 has_limits() { [ "$(on 1 sh -c "cd $jobs_group/$1.*; cat cpu.max memory.max memory.swap.max" | xargs)" = "$2" ]; }
 
 # A release before 0.8.0 has left the limit on swap open.
-older_job_keeps_swap() {
-	local id
-	configure 1 '[users]\nmemory = 100'
-	id=$(as_alice 1 "rm -f bell; mkfifo bell; mosix-run -d -h -o out sh -c 'read -r _ <bell; sweeps 130 0'")
-	on 1 sh -ec 'cd $0/user-*; echo max >memory.swap.max; systemctl restart mosixd' $jobs_group
-	configure 1 '[users]\nmemory = 110'
-	as_alice 1 'echo >bell'
-	wait_for 100 says full out
-	as_alice 1 'touch go'
-	on 1 mosixctl wait "$id"
-	configure 1
-}
-
 is_frozen_for_memory() { on 1 sh -c 'grep -qx 1 $0/$1.*/cgroup.freeze' $jobs_group "$1"; }
 zram_not_counted() {
 	local ram id
