@@ -129,6 +129,8 @@ static int report_result(struct store *s, int result)
 	m.has_bytes = true;
 	m.bytes = s->bytes;
 	m.error = result < 0 ? s->err.text : NULL;
+	m.has_cause = result < 0;
+	m.cause = s->err.cause;
 	m.warning = *s->warning.text ? s->warning.text : NULL;
 	return msg_write_file(STORE_REQUEST_FD, &m.base);
 }

@@ -201,7 +201,7 @@ static int save_frame(struct saver *s)
 	    stream_read_full(s->store->worker, body, h.len, -1) < 0)
 		return err_set(e, -EPIPE, WORKER_GONE);
 	if (h.kind == XFER_FAIL)
-		return err_set(e, -ECANCELED, "%.*s", (int)h.len, (const char *)body);
+		return err_because(e, -ECANCELED, h.id, "%.*s", (int)h.len, (const char *)body);
 	if (h.kind == XFER_MAPPED && !s->list) {
 		s->list = kept_list_unpack(body, h.len);
 		return s->list ? XFER_MAPPED : out_of_memory(s);

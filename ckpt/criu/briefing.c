@@ -181,7 +181,7 @@ void briefing_explain(const struct briefing *b, struct err *e)
 			"the job waits for a file with epoll, which Linux does not allow on a "
 			"local "
 			"disk or for a deleted file; choose a node that does not store the file");
-	if (!*path || !strstr(e->text, strerror(EACCES)))
+	if (!*path || e->cause != CAUSE_DENIED)
 		return;
 	err_set(e, 0, "The job has %s%.*s open, which its user may no longer open.",
 		*path == '/' ? "" : "/", (int)sizeof(b->file->denied), path);

@@ -17,45 +17,45 @@
 
 #define LINE_MAX_LEN 300
 
-static const struct {
+static const struct advice {
 	const char *pattern;
-	const char *advice;
+	const char *usual;
+	/* If it differs: a move can be repeated with new images, but a checkpoint stays as it is.
+	 */
+	const char *for_checkpoint;
 } advices[] = {
-	{"Can't lookup mount", "a file is open on a mount that is not the job's: close it"},
-	{"Connected TCP socket", "the job has an open TCP connection: close it and try again"},
-	{"In-flight connection", "a connection is waiting to be accepted: try again"},
-	{"half of stream unix", "the job is connected to a process outside of it"},
-	{"name-less external socket", "the job is connected to a process outside of it"},
-	{"ghost file", "a deleted file that is still open is too large: close it"},
-	{"outside of its pid namespace", "a process belongs to a session outside of the job"},
-	{"doesn't live in IPC ns", "the job has attached System V shared memory of its home: start "
-				   "it with --own-ipc, and without --spread"},
-	{"Unable to freeze cgroup", "a process cannot be frozen: try again later"},
-	{"already traced", "a debugger or strace is attached: end it"},
-	{"Unable to interrupt", "a debugger or strace is attached: end it"},
-	{"anon_inode:", "the job uses a kernel object that cannot move"},
-	{"Zombies with threads", "the main thread of a process has exited before the others"},
-	{"Zombie thread", "the main thread of a process has exited before the others"},
-	{"No space left on device", "there is not enough memory for the images"},
-	{"Cannot allocate memory", "there is not enough memory"},
-	{"on restore: No such file", "a file in use was renamed or removed meanwhile: try again"},
-	{"on restore: Too many levels", "a file in use was replaced by a symbolic link: try again"},
-	{"has bad size", "a file in use changed: it must be the same on every node"},
-	{"has bad build-ID", "a program or library in use changed: restart the job"},
-	{"Address already in use", "a port that the job uses is taken on the other node"},
-	{"Cannot assign requested address", "the job uses an address that the other node lacks"},
-};
-
-/* A move can be repeated with new images, but a checkpoint stays as it is. */
-static const struct {
-	const char *pattern;
-	const char *advice;
-} checkpoint_advices[] = {
-	{"on restore: No such file", "a file that it had open is gone: put it back"},
-	{"on restore: Too many levels", "a symbolic link has replaced a file: put the file back"},
-	{"has bad size", "a file that it uses has changed: put the former version back"},
-	{"has bad build-ID", "a program or library has changed: put the former version back"},
-	{"Address already in use", "one of its ports is taken: end the program that has it"},
+	{"Can't lookup mount", "a file is open on a mount that is not the job's: close it", NULL},
+	{"Connected TCP socket", "the job has an open TCP connection: close it and try again",
+	 NULL},
+	{"In-flight connection", "a connection is waiting to be accepted: try again", NULL},
+	{"half of stream unix", "the job is connected to a process outside of it", NULL},
+	{"name-less external socket", "the job is connected to a process outside of it", NULL},
+	{"ghost file", "a deleted file that is still open is too large: close it", NULL},
+	{"outside of its pid namespace", "a process belongs to a session outside of the job", NULL},
+	{"doesn't live in IPC ns",
+	 "the job has attached System V shared memory of its home: start "
+	 "it with --own-ipc, and without --spread",
+	 NULL},
+	{"Unable to freeze cgroup", "a process cannot be frozen: try again later", NULL},
+	{"already traced", "a debugger or strace is attached: end it", NULL},
+	{"Unable to interrupt", "a debugger or strace is attached: end it", NULL},
+	{"anon_inode:", "the job uses a kernel object that cannot move", NULL},
+	{"Zombies with threads", "the main thread of a process has exited before the others", NULL},
+	{"Zombie thread", "the main thread of a process has exited before the others", NULL},
+	{"No space left on device", "there is not enough memory for the images", NULL},
+	{"Cannot allocate memory", "there is not enough memory", NULL},
+	{"on restore: No such file", "a file in use was renamed or removed meanwhile: try again",
+	 "a file that it had open is gone: put it back"},
+	{"on restore: Too many levels", "a file in use was replaced by a symbolic link: try again",
+	 "a symbolic link has replaced a file: put the file back"},
+	{"has bad size", "a file in use changed: it must be the same on every node",
+	 "a file that it uses has changed: put the former version back"},
+	{"has bad build-ID", "a program or library in use changed: restart the job",
+	 "a program or library has changed: put the former version back"},
+	{"Address already in use", "a port that the job uses is taken on the other node",
+	 "one of its ports is taken: end the program that has it"},
+	{"Cannot assign requested address", "the job uses an address that the other node lacks",
+	 NULL},
 };
 
 /* Errors that name no cause, or that criu also logs on success. */
@@ -75,13 +75,21 @@ static bool is_noise(const char *line)
 	return false;
 }
 
-static const char *advice_for(const char *text)
+static const char *advice_for(const char *text, bool of_checkpoint)
 {
-	for (size_t i = 0; i < ARRAY_SIZE(advices); i++) {
-		if (strstr(text, advices[i].pattern))
-			return advices[i].advice;
+	for (const struct advice *a = advices; a < advices + ARRAY_SIZE(advices); a++) {
+		if (strstr(text, a->pattern))
+			return of_checkpoint && a->for_checkpoint ? a->for_checkpoint : a->usual;
 	}
 	return NULL;
+}
+
+/* criu says "Unaccessible path opened DEVICE:INODE, need DEVICE:INODE". */
+static uint32_t find_needed_inode(const char *text)
+{
+	const char *need = strstr(text, "Unaccessible path") ? strstr(text, "need ") : NULL;
+
+	return need ? (uint32_t)number_after(need, ":", 10) : 0;
 }
 
 /*
@@ -131,35 +139,26 @@ static void find_first_error(const char *log, char *ret, size_t size)
 	}
 }
 
-void criu_log_to_error(const char *log, const char *errmsg, const char *what, struct err *e)
+uint32_t criu_log_to_error(const char *log, const char *errmsg, const char *what,
+			   bool of_checkpoint, struct err *e)
 {
 	char text[LINE_MAX_LEN] = "";
 	const char *advice;
+	enum cause cause;
 
 	if (log)
 		find_first_error(log, text, sizeof(text));
 	if (!*text && errmsg && !is_noise(errmsg))
 		copy_printable(text, sizeof(text), errmsg, strlen(errmsg));
-	if (!*text) {
+	advice = advice_for(text, of_checkpoint);
+	cause = strstr(text, strerror(EACCES)) ? CAUSE_DENIED : CAUSE_OTHER;
+	if (!*text)
 		err_set(e, -EIO, "%s and gave no reason.", what);
-		return;
-	}
-	advice = advice_for(text);
-	if (advice)
-		err_set(e, -EIO, "%s: %s (criu: %s).", what, advice, text);
+	else if (advice)
+		err_because(e, -EIO, cause, "%s: %s (criu: %s).", what, advice, text);
 	else
-		err_set(e, -EIO, "%s (criu: %s).", what, text);
-}
-
-void criu_log_advise_for_checkpoint(struct err *e)
-{
-	const struct err old = *e;
-	const char *cause = strstr(old.text, "(criu: ");
-
-	for (size_t i = 0; cause && i < ARRAY_SIZE(checkpoint_advices); i++)
-		if (strstr(cause, checkpoint_advices[i].pattern))
-			err_set(e, -EIO, "%.*s: %s %s", (int)strcspn(old.text, ":"), old.text,
-				checkpoint_advices[i].advice, cause);
+		err_because(e, -EIO, cause, "%s (criu: %s).", what, text);
+	return find_needed_inode(text);
 }
 
 void criu_log_translate_pids(struct err *e, pid_t (*inner)(void *arg, pid_t pid), void *arg)

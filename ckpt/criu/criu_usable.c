@@ -58,11 +58,12 @@ int criu_check_tested(uint32_t version, struct err *e)
 {
 	if (version / 100 <= CRIU_TESTED / 100)
 		return 0;
-	return err_set(e, -ENOTSUP,
-		       "Jobs cannot move here: criu %u.%u.%u " CRIU_IS_UNTESTED
-		       ", and might damage them; upgrade MOSIX, or install criu %u.%u as %s.",
-		       version / 10000, version / 100 % 100, version % 100, CRIU_TESTED / 10000,
-		       CRIU_TESTED / 100 % 100, criu_paths[0]);
+	return err_because(e, -ENOTSUP, CAUSE_UNTESTED_CRIU,
+			   "Jobs cannot move here: criu %u.%u.%u is newer than those that "
+			   "this MOSIX was tested with, and might damage them; upgrade MOSIX, or "
+			   "install criu %u.%u as %s.",
+			   version / 10000, version / 100 % 100, version % 100, CRIU_TESTED / 10000,
+			   CRIU_TESTED / 100 % 100, criu_paths[0]);
 }
 
 int criu_usable(const char *kernel, uint32_t version, struct err *e)
@@ -70,11 +71,13 @@ int criu_usable(const char *kernel, uint32_t version, struct err *e)
 	uint32_t k, need;
 
 	if (parse_kernel_version(kernel, &k) < 0)
-		return err_set(e, -ENOTSUP, "Cannot parse the kernel version \"%s\".", kernel);
+		return err_because(e, -ENOTSUP, CAUSE_KERNEL,
+				   "Cannot parse the kernel version \"%s\".", kernel);
 	if (k < KERNEL_MIN)
-		return err_set(e, -ENOTSUP,
-			       "Jobs cannot move here: Linux %s is too old, install 6.7 or later.",
-			       kernel);
+		return err_because(
+			e, -ENOTSUP, CAUSE_KERNEL,
+			"Jobs cannot move here: Linux %s is too old, install 6.7 or later.",
+			kernel);
 	need = needed_version(k);
 	if (!version)
 		return err_set(e, -ENOTSUP,

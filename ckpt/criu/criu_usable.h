@@ -14,10 +14,8 @@ extern const char *const criu_paths[CRIU_PATH_COUNT];
 /* Starts criu and asks for its version (40201 = 4.2.1). Returns -ENOENT if it is not installed. */
 int criu_version(uint32_t *ret);
 
-#define CRIU_IS_UNTESTED "is newer than those that this MOSIX was tested with"
-
 /*
- * Returns 0, or -ENOTSUP with those words in its message. Our libraries in criu rely on the order
+ * Returns 0, or -ENOTSUP with CAUSE_UNTESTED_CRIU. Our libraries in criu rely on the order
  * of its calls, and another order could damage a job silently. The third number does not count.
  */
 int criu_check_tested(uint32_t version, struct err *e);

@@ -229,14 +229,12 @@ static struct holding *find_inode(struct job_process *p, uint32_t inode)
 	return NULL;
 }
 
-/* criu says "Unaccessible path opened DEVICE:INODE, need DEVICE:INODE". */
-void open_files_explain(const char *cgroup, struct err *e)
+void open_files_explain(const char *cgroup, uint32_t inode, struct err *e)
 {
-	const char *need = strstr(e->text, "Unaccessible path") ? strstr(e->text, "need ") : NULL;
-	_cleanup_snapshot_ struct snapshot *s = need ? snapshot_take(cgroup) : NULL;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take(cgroup);
 
 	for (struct job_process *p = NULL; snapshot_next_process(s, &p);) {
-		struct holding *h = find_inode(p, (uint32_t)number_after(need, ":", 10));
+		struct holding *h = find_inode(p, inode);
 		pid_t inner;
 
 		if (!h || process_inner_pid(p, &inner) < 0)

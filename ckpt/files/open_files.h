@@ -41,11 +41,8 @@ struct open_files_job {
  * Records the files of all processes in @extra and in the briefing. Returns 0 or a negative errno.
  */
 int open_files_record(const struct open_files_job *job, struct snapshot *s, Worker__Extra *extra);
-/*
- * If @e holds criu's complaint that a name leads to another file, which gives only inode numbers,
- * replaces it by a message that names the file and the process.
- */
-void open_files_explain(const char *cgroup, struct err *e);
+/* Replaces criu's complaint in @e about the name of @inode by one that names file and process. */
+void open_files_explain(const char *cgroup, uint32_t inode, struct err *e);
 /* Enters the recorded files into the briefing for a restore. Returns 0 or a negative errno. */
 int open_files_brief(const struct open_files_job *job, const Worker__Extra *extra);
 /*

@@ -267,9 +267,10 @@ static int report_shared(const struct search *s, const struct candidate *c)
 	read_name(&c->use, name);
 	(void)proc_ns_pid(c->use.pid, &inner);
 	if (s->kinds & SHARED_ELSEWHERE)
-		return err_set(s->e, -EBUSY,
-			       "process %d shares %s %s with another program, " SHARED_ONLY_AT_HOME,
-			       (int)inner, kinds[c->kind], name);
+		return err_because(
+			s->e, -EBUSY, CAUSE_NEEDS_HOME,
+			"process %d shares %s %s with another program, " SHARED_ONLY_AT_HOME,
+			(int)inner, kinds[c->kind], name);
 	return err_set(s->e, -EBUSY,
 		       "Process %d shares %s %s with a process outside of the job: the job can "
 		       "move when one of them has closed the file.",

@@ -17,7 +17,7 @@
 #include "common/err.h"
 #include "common/system/proc_files.h"
 
-/* Home knows by these words that a saved job can go on there. */
+/* Ends each message with CAUSE_NEEDS_HOME. */
 #define SHARED_ONLY_AT_HOME "which works only at its home"
 
 enum shared_use {

@@ -85,11 +85,12 @@ int reservation_new(struct reservation **ret, const char *path, uint64_t bytes, 
 	others = reserved_by_others(fd);
 	free_bytes -= others < free_bytes ? others : free_bytes;
 	if (bytes > free_bytes)
-		return err_set(e, -ENOSPC,
-			       "The job needs %" PRIu64 " MiB, but the destination has room for "
-			       "%" PRIu64 " MiB%s. Choose another node, or try again later.",
-			       bytes >> 20, free_bytes >> 20,
-			       others ? " beside the jobs that are moving there" : "");
+		return err_because(e, -ENOSPC, CAUSE_TRANSIENT,
+				   "The job needs %" PRIu64
+				   " MiB, but the destination has room for "
+				   "%" PRIu64 " MiB%s. Choose another node, or try again later.",
+				   bytes >> 20, free_bytes >> 20,
+				   others ? " beside the jobs that are moving there" : "");
 	r->slot = take_slot(fd, bytes);
 	if (r->slot < 0)
 		return err_sys(e, (int)r->slot, "Cannot reserve memory in %s", path);

@@ -132,8 +132,8 @@ int locks_check_restored(struct snapshot *job, struct err *e)
 {
 	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
 		if (has_lock_of_one_node(h))
-			return err_set(e, -EBUSY,
-				       "the job holds a lock on %.200s, " SHARED_ONLY_AT_HOME,
-				       look_name(h));
+			return err_because(e, -EBUSY, CAUSE_NEEDS_HOME,
+					   "the job holds a lock on %.200s, " SHARED_ONLY_AT_HOME,
+					   look_name(h));
 	return snapshot_error(job);
 }

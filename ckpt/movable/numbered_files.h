@@ -25,10 +25,7 @@
 /* Each refusal names the way out. */
 #define RENUMBER_OPTION "mosix-run --renumber-files"
 #define RENUMBER_ADVICE RENUMBER_OPTION " takes that risk"
-/* Home knows by these words that a restore may succeed on another node. Older nodes send them too.
- */
-#define NUMBERS_MISMATCH "would lose data under other device or inode numbers"
-#define LOCKED_MISMATCH "a database " NUMBERS_MISMATCH
+#define LOCKED_MISMATCH "a database would lose data under other device or inode numbers"
 
 enum numbered_kind { NUMBERED_LOCKED = 1, NUMBERED_UPDATED = 2 };
 

@@ -382,7 +382,8 @@ static bool has_suitable_registers(const struct cpu *from, const struct cpu *to,
 			"0x%llx): choose another node.",
 			name, (unsigned long long)lacked);
 	else if (from->registers == CPU_REGISTERS_FIXED && !is_same)
-		err_set(e, -ENOTSUP,
+		err_because(
+			e, -ENOTSUP, CAUSE_REGISTERS,
 			"The CPU of node %s saves other registers (XCR0 0x%llx, %u bytes), and the "
 			"job has run under a MOSIX that is too old for that: " CPU_OWN_KIND ".",
 			name, (unsigned long long)to->xfeatures, to->xsave_size);

@@ -31,10 +31,8 @@
 #define XCR0_AMX UINT64_C(0x60000)
 #define XCR0_APX UINT64_C(0x80000)
 
-/* Ends each refusal that is due to the registers, also those of older releases. Others match it. */
+/* Ends each message with CAUSE_REGISTERS. */
 #define CPU_OWN_KIND "choose a node with the job's kind of CPU"
-/* Begins the refusal by a home, which lasts only while the job need not leave its node. */
-#define CPU_NO_WAY_BACK "it could not come home from the CPU of"
 
 /* The journal stores these numbers. */
 enum cpu_registers {

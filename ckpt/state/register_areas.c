@@ -118,8 +118,8 @@ static int refuse(const struct visit *v, const char *what, bool may_pass)
 	pid_t inner = 0;
 
 	(void)proc_ns_pid(v->pid, &inner);
-	return err_set(
-		v->e, -ENOTSUP,
+	return err_because(
+		v->e, -ENOTSUP, CAUSE_REGISTERS,
 		"the CPU of the destination saves other registers, and process %d of the job "
 		"%s: %s" CPU_OWN_KIND,
 		(int)inner, what, may_pass ? "try again, or " : "");
@@ -478,7 +478,7 @@ int register_areas_adapt(struct register_areas *a, pid_t pid, struct err *e)
 	free(v.writable);
 	if (r == 0 || r == -ENOTSUP)
 		return r;
-	return err_set(e, r,
-		       "cannot adapt the job to the CPU of the destination: %s; " CPU_OWN_KIND,
-		       strerror(-r));
+	return err_because(e, r, CAUSE_REGISTERS,
+			   "cannot adapt the job to the CPU of the destination: %s; " CPU_OWN_KIND,
+			   strerror(-r));
 }

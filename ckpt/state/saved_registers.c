@@ -91,10 +91,11 @@ static int check_older_images(int images, struct err *e)
 
 	if (r < 0 || !(t.absent_sets & cpu_xcr0()))
 		return r;
-	return err_set(e, -ENOTSUP,
-		       "The CPU of this node has more registers than the job has room for (XCR0 "
-		       "adds 0x%llx): " CPU_OWN_KIND ".",
-		       (unsigned long long)(t.absent_sets & cpu_xcr0()));
+	return err_because(
+		e, -ENOTSUP, CAUSE_REGISTERS,
+		"The CPU of this node has more registers than the job has room for (XCR0 "
+		"adds 0x%llx): " CPU_OWN_KIND ".",
+		(unsigned long long)(t.absent_sets & cpu_xcr0()));
 }
 
 static int check_thread(void *arg, const char *name)
@@ -104,12 +105,12 @@ static int check_thread(void *arg, const char *name)
 	const int r = strncmp(name, "core-", 5) == 0 ? read_thread(c->images, name, &t, c->e) : 0;
 
 	if (t.uses_mpx && !(cpu_xcr0() & XCR0_MPX))
-		return err_set(
-			c->e, -ENOTSUP,
+		return err_because(
+			c->e, -ENOTSUP, CAUSE_REGISTERS,
 			"the job uses MPX, which the CPU of the destination lacks: " CPU_OWN_KIND);
 	if (t.signal_stack && t.signal_stack < c->least_stack)
-		return err_set(
-			c->e, -ENOTSUP,
+		return err_because(
+			c->e, -ENOTSUP, CAUSE_REGISTERS,
 			"the job has a signal stack (sigaltstack) of %llu bytes, and the CPU "
 			"of the destination needs %llu: " CPU_OWN_KIND,
 			(unsigned long long)t.signal_stack, (unsigned long long)c->least_stack);
@@ -141,10 +142,11 @@ int saved_registers_check(int images, const Worker__Extra *extra, struct err *e)
 		return 0;
 	/* Home has made sure of this, unless the node has got another CPU since it last told. */
 	if (lacked)
-		return err_set(e, -ENOTSUP,
-			       "the CPU of the destination lacks registers that the job may use "
-			       "(XCR0 lacks 0x%llx): " CPU_OWN_KIND,
-			       (unsigned long long)lacked);
+		return err_because(
+			e, -ENOTSUP, CAUSE_REGISTERS,
+			"the CPU of the destination lacks registers that the job may use "
+			"(XCR0 lacks 0x%llx): " CPU_OWN_KIND,
+			(unsigned long long)lacked);
 	c.least_stack = least_signal_stack(extra);
 	return images_each(images, check_thread, &c);
 }

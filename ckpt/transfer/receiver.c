@@ -371,11 +371,11 @@ int xfer_receiver_pump(struct xfer_receiver *x, struct err *e)
 		return r ? r - 1 : 0;
 	switch (r) {
 	case -ENOSPC:
-		return err_set(e, r, IMAGES_NO_MEMORY);
+		return err_because(e, r, CAUSE_NO_MEMORY, IMAGES_NO_MEMORY);
 	case -EBADMSG:
 		return err_set(e, r, "The job's images arrived damaged.");
 	case -ECANCELED:
-		return err_set(e, r, "%.*s", (int)x->h.len, (const char *)x->buf);
+		return err_because(e, r, x->h.id, "%.*s", (int)x->h.len, (const char *)x->buf);
 	case -EPROTO:
 		return err_set(e, r, "The source sent an invalid image stream.");
 	default:

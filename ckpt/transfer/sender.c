@@ -385,7 +385,8 @@ int xfer_sender_answer(struct xfer_sender *x, struct err *e)
 				      : err_set(e, -EPROTO,
 						"The other node confirmed the images before all "
 						"were sent.");
-	return err_set(e, -EREMOTEIO, "%.*s", (int)h.len, (const char *)x->in + XFER_HEADER);
+	return err_because(e, -EREMOTEIO, h.id, "%.*s", (int)h.len,
+			   (const char *)x->in + XFER_HEADER);
 }
 
 /* Sends a frame and waits for the reply. @what begins the message if the connection fails. */

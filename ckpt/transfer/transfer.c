@@ -65,6 +65,7 @@ int xfer_write_end(struct stream *s, const struct err *why, int timeout_ms)
 	uint8_t buf[XFER_HEADER + ERR_MAX];
 
 	if (why) {
+		h.id = why->cause < XFER_FILES_MAX ? why->cause : CAUSE_OTHER;
 		h.len = (uint32_t)strnlen(why->text, ERR_MAX - 1);
 		memcpy(buf + XFER_HEADER, why->text, h.len);
 	}

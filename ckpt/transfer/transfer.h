@@ -14,7 +14,7 @@
  *	END    body = u64 size, u64 XXH3 of file @id
  *	DONE   body = u64 number of files, u64 bytes of all DATA
  *	OK     from the receiver: everything has arrived intact
- *	FAIL   from either end, as its last frame: body = an error message
+ *	FAIL   from either end, as its last frame: id = enum cause, body = an error message
  *	MAPPED to mosix-store: body = kept.List; before DONE, without an answer
  *
  * That is the *plain stream*, which mosix-store gets, because it compares and compresses the pages

@@ -189,15 +189,15 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 					     .rolls_back = request->roll_back,
 					     .original_runs = original_runs,
 					     .keeps_output = keeps_output};
+	const Worker__FileNumbers *numbers = m->records.extra->numbers;
 	const int r = contents ? kept_plan(&restore) : -ENOMEM;
 	struct err e;
 
 	for (size_t i = 0; r == 0 && i < m->kept->n_files; i++)
 		report_plan(m->kept->files[i]);
 	/* The first warning may be about a locked file, which gets a report of its own. */
-	for (size_t i = 0; r == 0 && i < m->kept->n_warnings; i++)
-		if (i || !strstr(m->kept->warnings[i], "needs that very file"))
-			verify_report_add(&report, "files", false, "%s", m->kept->warnings[i]);
+	for (size_t i = numbers && numbers->has_warned; r == 0 && i < m->kept->n_warnings; i++)
+		verify_report_add(&report, "files", false, "%s", m->kept->warnings[i]);
 	if (r == 0 && contents_check(contents, m->kept, &e) < 0)
 		add_obstacle("seal", &e);
 	return r;

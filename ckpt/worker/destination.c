@@ -366,9 +366,7 @@ static int on_criu(struct destination *d)
 		return on_notify(d, &ev);
 	if (!ev.success || ev.pid <= 0) {
 		worker_criu_error(d->w, d->images_fd, ev.errmsg, "criu could not restore the job",
-				  &d->err);
-		if (d->checkpoint)
-			criu_log_advise_for_checkpoint(&d->err);
+				  d->checkpoint, &d->err);
 		return -EIO;
 	}
 	d->init = ev.pid;

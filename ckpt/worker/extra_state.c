@@ -227,8 +227,8 @@ static int restore_input(struct destination *d)
 	const int r = unread_input_restore(d->w->cgroup, &d->extra->unread_input);
 
 	if (r == -EADDRINUSE)
-		return err_set(
-			&d->err, r,
+		return err_because(
+			&d->err, r, CAUSE_TRANSIENT,
 			"the job has a TCP connection to itself, and one of its ports is in use on "
 			"the destination; choose another node, or try again in a minute");
 	if (r < 0)

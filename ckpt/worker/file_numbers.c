@@ -73,15 +73,17 @@ static int check_locked(struct source *s, const struct numbered_file *file)
 	struct stat st;
 
 	if (!c->keeps_numbers && (!c->checkpoint || c->parks))
-		return err_set(&s->err, -EBUSY,
-			       "process %d has locked a part of %.200s: %s, so the job stays until "
-			       "it has unlocked the file; %s",
-			       (int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
+		return err_because(
+			&s->err, -EBUSY, CAUSE_FILE_NUMBERS,
+			"process %d has locked a part of %.200s: %s, so the job stays until "
+			"it has unlocked the file; %s",
+			(int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
 	if (shm && stat(shm, &st) == 0 && st.st_dev == file->dev)
-		return err_set(&s->err, -EBUSY,
-			       "process %d has locked a part of %.200s, and a restore makes a new "
-			       "/dev/shm: %s; keep the file on a disk; %s",
-			       (int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
+		return err_because(
+			&s->err, -EBUSY, CAUSE_FILE_NUMBERS,
+			"process %d has locked a part of %.200s, and a restore makes a new "
+			"/dev/shm: %s; keep the file on a disk; %s",
+			(int)file->inner_pid, file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
 	return 0;
 }
 
@@ -180,17 +182,18 @@ static int refuse_noted(struct destination *d, const Worker__NumberedFile *note,
 	char host[HOST_NAME_MAX + 1] = "";
 
 	if (file_inode(inode) != file_inode(note->inode))
-		return err_set(
-			&d->err, -ESTALE,
+		return err_because(
+			&d->err, -ESTALE, CAUSE_FILE_NUMBERS,
 			"the locked file %.200s was removed or replaced after the checkpoint: "
 			"%s; move the original back; %s",
 			note->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
 	if (gethostname(host, sizeof(host)) == 0 && strcmp(host, d->extra->numbers->host) == 0)
-		return err_set(&d->err, -ESTALE,
-			       "the disk of the locked file %.200s has another number now: %s; %s",
-			       note->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
-	return err_set(
-		&d->err, -ESTALE,
+		return err_because(
+			&d->err, -ESTALE, CAUSE_FILE_NUMBERS,
+			"the disk of the locked file %.200s has another number now: %s; %s",
+			note->name, LOCKED_MISMATCH, RENUMBER_ADVICE);
+	return err_because(
+		&d->err, -ESTALE, CAUSE_FILE_NUMBERS,
 		"the locked file %.200s had another device on %.64s, where the job was saved: "
 		"%s; restore the job there with --node; %s",
 		note->name, d->extra->numbers->host, LOCKED_MISMATCH, RENUMBER_ADVICE);
@@ -261,8 +264,8 @@ static int compare_found(void *destination, const struct numbered_file *file)
 	if (file->kind == NUMBERED_UPDATED || may_renumber(d, file->name) ||
 	    recorded == RECORDED_NOT)
 		return warn_once(d, file->name);
-	return err_set(
-		&d->err, -ESTALE,
+	return err_because(
+		&d->err, -ESTALE, CAUSE_FILE_NUMBERS,
 		"the locked file %.200s is not where it was: %s; restore the job on the node "
 		"where it was saved, with the original file; %s",
 		file->name, LOCKED_MISMATCH, RENUMBER_ADVICE);

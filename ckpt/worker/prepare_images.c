@@ -130,7 +130,7 @@ int destination_fix_images(struct destination *d)
 	if (r == 0 && d->pool)
 		r = inherited_restore_plan(d->images_fd, d->pages, d->pool);
 	if (r == -ENOSPC)
-		return err_set(&d->err, r, IMAGES_NO_MEMORY);
+		return err_because(&d->err, r, CAUSE_NO_MEMORY, IMAGES_NO_MEMORY);
 	if (r < 0)
 		return err_sys(&d->err, r, "The job's images cannot be read");
 	r = job_clocks_prepare(&d->clocks, d->extra->clocks, d->w->cgroup);

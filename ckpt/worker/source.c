@@ -231,6 +231,7 @@ static pid_t job_pid_of(void *arg, pid_t pid)
 static int on_criu(struct source *s)
 {
 	struct criu_event ev;
+	uint32_t inode;
 	int r;
 
 	r = criu_next(s->criu, &ev);
@@ -245,9 +246,11 @@ static int on_criu(struct source *s)
 	}
 	if (ev.kind == CRIU_NOTIFY)
 		return take_notify(s, ev.script);
-	worker_criu_error(s->w, s->images_fd, ev.errmsg, "criu could not save the job", &s->err);
+	inode = worker_criu_error(s->w, s->images_fd, ev.errmsg, "criu could not save the job",
+				  false, &s->err);
 	criu_log_translate_pids(&s->err, job_pid_of, s);
-	open_files_explain(s->cmd->cgroup, &s->err);
+	if (inode)
+		open_files_explain(s->cmd->cgroup, inode, &s->err);
 	return -EIO;
 }
 

@@ -132,8 +132,9 @@ int worker_tell_failed(struct worker *w, const struct err *e, bool refused)
 {
 	Worker__Event ev = WORKER__EVENT__INIT;
 
-	ev.has_kind = ev.has_refused = true;
+	ev.has_kind = ev.has_refused = ev.has_cause = true;
 	ev.kind = ENGINE_FAILED;
+	ev.cause = e->cause;
 	ev.refused = refused;
 	ev.text = (char *)(uintptr_t)e->text;
 	return send_event(w, &ev, -1);
@@ -227,16 +228,18 @@ const char *worker_mount_source(Worker__Mount *const *mounts, size_t count, cons
 	return NULL;
 }
 
-void worker_criu_error(const struct worker *w, int images, const char *errmsg, const char *what,
-		       struct err *e)
+uint32_t worker_criu_error(const struct worker *w, int images, const char *errmsg, const char *what,
+			   bool of_checkpoint, struct err *e)
 {
 	_cleanup_free_ uint8_t *log = NULL;
 	const char *debug = getenv("MOSIX_CRIU_LOG");
 	size_t len = 0;
+	uint32_t inode;
 
 	images_read(images, IMAGES_LOG, LOG_MAX, &log, &len);
-	criu_log_to_error((char *)log, errmsg, what, e);
+	inode = criu_log_to_error((char *)log, errmsg, what, of_checkpoint, e);
 	briefing_explain(w->briefing, e);
 	if (debug && log)
 		log_err("%s: criu's log: %s", what, (char *)log);
+	return inode;
 }

@@ -75,8 +75,8 @@ void worker_criu_opts(CriuOpts *o, int images, bool own_network);
 int worker_probe_criu(struct worker *w, struct criu *c, struct err *e);
 /* Returns the path in the worker's namespace of the job's mount with this key, or NULL. */
 const char *worker_mount_source(Worker__Mount *const *mounts, size_t count, const char *key);
-/* Builds an error message in @e from criu's log in the image directory. */
-void worker_criu_error(const struct worker *w, int images, const char *errmsg, const char *what,
-		       struct err *e);
+/* Calls criu_log_to_error() with criu's log in the image directory. */
+uint32_t worker_criu_error(const struct worker *w, int images, const char *errmsg, const char *what,
+			   bool of_checkpoint, struct err *e);
 
 #endif

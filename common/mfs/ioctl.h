@@ -134,7 +134,6 @@ struct mfs_gather {
 #define MFS_IOC_GATHER _IOWR('m', 0x47, struct mfs_gather)
 #define MFS_GATHER_SECONDS 40 /* after which nobody waits for them any more */
 #define MFS_GATHER_PAUSE_US 100000
-#define MFS_GATHER_TEXT "it writes " /* begins the reason for the pull of such a job */
 
 #define MFS_PRIMER "primer" /* an empty file at the top of the sealed mount */
 

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ckpt/process/cpu_features.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "daemon/balance/admin_priv.h"
@@ -228,9 +227,9 @@ int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *
 			   node_is_reachable(nodes_find(d, a->to)) ? clock_usec() - a->since_usec
 								   : 0,
 			   m->text);
-	if (c && m->text && strstr(m->text, CPU_NO_WAY_BACK))
+	if (c && m->cause == CAUSE_NO_WAY_BACK)
 		c->stuck.home_refusals++;
-	else if (c && m->text && strstr(m->text, CPU_OWN_KIND))
+	else if (c && m->cause == CAUSE_REGISTERS)
 		c->stuck.register_refusals++;
 	if (!m->moved)
 		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s, node_title(d, a->to),

@@ -98,6 +98,8 @@ int node_info_set_criu(Mosix__NodeInfo *m, uint32_t version)
 		return -ENOMEM;
 	free(m->criu_problem);
 	m->criu_problem = problem;
+	m->has_criu_cause = !usable;
+	m->criu_cause = e.cause;
 	m->has_criu_version = true;
 	m->criu_version = number;
 	return 1;

@@ -18,7 +18,8 @@ static void refuse_checkpoint(struct mosixd *d, uint64_t job, uint64_t req, cons
 {
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
-	m.has_req = m.has_job = true;
+	m.has_req = m.has_job = m.has_cause = true;
+	m.cause = CAUSE_BUSY;
 	m.req = req;
 	m.job = job;
 	m.error = (char *)why;

@@ -77,6 +77,8 @@ static void refuse_start(struct mosixd *d, uint32_t home, const Mosix__GuestStar
 	a.gen = m->gen;
 	a.error = -r;
 	a.text = e->text;
+	a.has_cause = true;
+	a.cause = e->cause;
 	/* The job certainly does not run here, so home may place it elsewhere. */
 	a.has_refused = true;
 	a.refused = true;

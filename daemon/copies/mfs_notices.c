@@ -15,6 +15,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
+#include "job/link/pull_cause.h"
 
 bool notice_send_home(struct mosixd *d, const Mosix__JobNotice *m)
 {
@@ -61,7 +62,8 @@ void mfs_notices_pull(struct mosixd *d)
 		    c->state != MOSIX__GUEST_STATE__GUEST_RUNNING ||
 		    !job_mark_take(c->key.job, JOB_MARK_WANTED_HOME, &why))
 			continue;
-		m.has_job = m.has_gen = true;
+		m.has_job = m.has_gen = m.has_cause = true;
+		m.cause = PULL_MAPPED_FILE;
 		m.job = c->key.job;
 		m.gen = (uint32_t)c->key.gen;
 		m.text = why.text;

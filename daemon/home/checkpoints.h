@@ -82,7 +82,7 @@ bool checkpoint_cancel(struct job *j, const char *path);
 /* Refuses the requests that still wait, and frees the state. */
 void checkpoints_done(struct job *j);
 /* Tells the requester of the checkpoint under way, if any, that it has failed. */
-void checkpoint_fail(struct job *j, const char *why);
+void checkpoint_fail(struct job *j, enum cause cause, const char *why);
 /* Orders the checkpoint that a user waits for, or that is due. Call it once a second. */
 void checkpoint_tick(struct job *j);
 /* Describes the job's series for mosixctl explain. Returns false if it has none. */
@@ -103,10 +103,10 @@ void checkpoint_choose_fence(Mosix__JobSpec *s);
  * checkpoint's head. May start the job at home instead of on the node that balancing chose.
  */
 int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e);
-/* True if a node has failed to restore the job for the reason @why, which home would not have. */
-bool checkpoint_needs_home(const struct job *j, const char *why);
+/* True if a node has failed to restore the job for a cause that home would not have. */
+bool checkpoint_needs_home(const struct job *j, enum cause cause);
 /* Starts a new job again at home if its restore needs that. Returns false if it does not. */
-bool checkpoint_restore_at_home(struct job *j, const char *why);
+bool checkpoint_restore_at_home(struct job *j, enum cause cause, const char *why);
 /* Makes the checks of a restore on a verified @head, and reports all that they find. */
 void checkpoint_examine(struct mosixd *d, const Mosix__JobSpec *caller,
 			const Mosix__CheckpointHead *head, bool is_of_other_home,

@@ -100,7 +100,7 @@ static void perform(struct job *j, enum life_action action, const struct job_eve
 		PUBLISH(j->d, moving_job_killed, j, ev->text);
 		break;
 	case LIFE_DO_FAIL_CHECKPOINT:
-		checkpoint_fail(j, "It has ended");
+		checkpoint_fail(j, CAUSE_ENDED, "It has ended");
 		break;
 	case LIFE_DO_END:
 		job_note_end(j, ev->report, ev->text);

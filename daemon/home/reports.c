@@ -46,7 +46,7 @@ static void on_not_started(struct job *j, struct node *n, const Mosix__GuestStar
 	    (job_start_elsewhere(j, m->text) ||
 	     (n && m->error == EAGAIN && job_start_despite_load(j, n))))
 		return;
-	if (!m->pid && j->spec->restore_file && checkpoint_restore_at_home(j, m->text))
+	if (!m->pid && j->spec->restore_file && checkpoint_restore_at_home(j, m->cause, m->text))
 		return;
 	if (m->pid)
 		never_ran = MAY_HAVE_RUN;

@@ -44,7 +44,7 @@ static void jobs_node_down(struct node *n)
 		if (j->life.is_killed && !job_has_ended(j))
 			job_refuse_late_changes(j);
 		job_link_down(j);
-		checkpoint_fail(j, "The link to its node broke");
+		checkpoint_fail(j, CAUSE_OTHER, "The link to its node broke");
 		recovery_on_link_down(j);
 	}
 	family_save_on_link_down(n);

@@ -101,9 +101,9 @@ void arbiter_recover(struct job *j)
 	move_step(mv, &ev);
 }
 
-void move_abort(struct job *j, const char *why)
+void move_abort(struct job *j, enum cause cause, const char *why)
 {
-	const struct handover_event ev = {.kind = HANDOVER_ABORT, .text = why};
+	const struct handover_event ev = {.kind = HANDOVER_ABORT, .cause = cause, .text = why};
 
 	move_step(j->move.arbiter, &ev);
 }
@@ -113,7 +113,7 @@ int move_cancel(struct job *j, struct err *e)
 	const struct jobid_text id = jobid_str(j->id);
 
 	if (j->move.queued && !move_queue_is_automatic(j)) {
-		move_queue_fail(j, ECANCELED, "The move was cancelled");
+		move_queue_fail(j, ECANCELED, CAUSE_OTHER, "The move was cancelled");
 		return 0;
 	}
 	if (!job_is_moving(j) || move_is_automatic(j))
@@ -123,7 +123,7 @@ int move_cancel(struct job *j, struct err *e)
 			e, -EBUSY,
 			"Cannot cancel: job %s is already frozen, and its move is nearly over",
 			id.s);
-	move_abort(j, "The move was cancelled");
+	move_abort(j, CAUSE_OTHER, "The move was cancelled");
 	return 0;
 }
 
@@ -315,17 +315,18 @@ void arbiter_report_result(struct move *mv, const struct handover_action *a)
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	struct move_steps_reply steps;
 	int64_t now = clock_usec();
+	struct err why;
 
+	err_because(&why, 0, a->cause, "%s", a->text ? a->text : "The move failed");
 	if (a->ok && mv->job)
 		add_to_way(mv, now);
 	if (mv->who.by_daemon)
-		automatic_move_ended(mv, a->ok, a->text ? a->text : "The move failed",
-				     (uint64_t)(now - mv->started_usec));
+		automatic_move_ended(mv, a->ok, &why, (uint64_t)(now - mv->started_usec));
 	set_move_problem(mv->job, a->ok ? NULL : a->text);
 	if (!a->ok) {
 		mv->d->counters.moves[by_user][false]++;
-		log_warn("%s failed: %s", move_title(mv), a->text ? a->text : "?");
-		request_fail(mv->d, &mv->who, EIO, "%s", a->text ? a->text : "The move failed");
+		log_warn("%s failed: %s", move_title(mv), why.text);
+		request_fail(mv->d, &mv->who, EIO, "%s", why.text);
 		return;
 	}
 	m.has_downtime_usec = m.has_total_usec = m.has_bytes = true;
@@ -469,7 +470,7 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 	if (r < 0)
 		return r;
 	if (j->move.queued)
-		move_queue_fail(j, EBUSY, "A " MOVE_OVERTAKEN);
+		move_queue_fail(j, EBUSY, CAUSE_OVERTAKEN, "A user's move has taken precedence");
 	n = find_unlinked_node(j, target);
 	if (n)
 		return move_queue_add(j, target, who, n, e);
@@ -486,6 +487,6 @@ int move_start(struct job *j, struct node *target, const struct requester *who, 
 		return arbiter_start(j, target, who, e);
 	r = move_queue_add(j, target, who, NULL, e);
 	if (r == 0 && job_is_moving(j))
-		move_abort(j, "a " MOVE_OVERTAKEN);
+		move_abort(j, CAUSE_OVERTAKEN, "a user's move has taken precedence");
 	return r;
 }

@@ -23,7 +23,7 @@
 static void send_move_result(struct mosixd *d, uint32_t node, Mosix__MoveResult *m)
 {
 	m->has_job = m->has_gen = m->has_to = true;
-	m->has_moved = m->has_refused = true;
+	m->has_moved = m->has_refused = m->has_cause = true;
 	/* If the link is down, the asking node has already stopped waiting for the reply. */
 	(void)node_send(d, node, MOSIX__MSG_TYPE__MSG_MOVE_RESULT, &m->base);
 }
@@ -35,7 +35,7 @@ static bool is_refusal(int error)
 }
 
 static void reject_move_request(struct mosixd *d, uint32_t node, const Mosix__MoveRequest *request,
-				int r, const char *text)
+				int r, const struct err *why)
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 
@@ -43,7 +43,8 @@ static void reject_move_request(struct mosixd *d, uint32_t node, const Mosix__Mo
 	m.gen = request->gen;
 	m.to = request->decision->to;
 	m.refused = is_refusal(-r);
-	m.text = (char *)text;
+	m.text = (char *)why->text;
+	m.cause = why->cause;
 	send_move_result(d, node, &m);
 }
 
@@ -82,9 +83,10 @@ static int check_way_back(const struct job *j, const Mosix__MoveRequest *m, stru
 		may_stay = is_safe_place(j, m, n);
 	if (!may_stay)
 		return 0;
-	return err_set(e, -ENOTSUP,
-		       CPU_NO_WAY_BACK " %s: move it with mosixctl migrate, or " CPU_OWN_KIND,
-		       node_title(j->d, m->decision->to));
+	return err_because(e, -ENOTSUP, CAUSE_NO_WAY_BACK,
+			   "it could not come home from the CPU of %s: move it with mosixctl "
+			   "migrate, or " CPU_OWN_KIND,
+			   node_title(j->d, m->decision->to));
 }
 
 static int check_move_request(const struct job *j, uint32_t from, const Mosix__MoveRequest *m,
@@ -152,7 +154,7 @@ int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m)
 	if (r == 0)
 		r = start_requested_move(j, from, m, &e);
 	if (r < 0)
-		reject_move_request(d, from, m, r, e.text);
+		reject_move_request(d, from, m, r, &e);
 	return 0;
 }
 
@@ -175,16 +177,16 @@ static void finish_request(struct job *j, Mosix__MoveResult *m)
 	send_move_result(j->d, a->from, m);
 }
 
-void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec)
+void automatic_move_ended(struct move *mv, bool ok, const struct err *why, uint64_t total_usec)
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 	struct job *j = mv->job;
 
 	if (mv->who.pulls)
-		pull_ended(j, ok, text);
+		pull_ended(j, ok, why);
 	if (mv->who.brings_home) {
-		snprintf(j->move.bring_problem, sizeof(j->move.bring_problem), "%s",
-			 ok ? "" : text);
+		snprintf(j->move.bring_problem, sizeof(j->move.bring_problem), "%.159s",
+			 ok ? "" : why->text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
 	if (!j->move.request)
@@ -193,21 +195,23 @@ void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t t
 	m.to = mv->machine.destination;
 	m.moved = ok;
 	m.refused = mv->refused;
-	m.text = ok ? NULL : (char *)text;
+	m.text = ok ? NULL : (char *)why->text;
+	m.cause = ok ? CAUSE_OTHER : why->cause;
 	m.has_total_usec = m.has_bytes = ok;
 	m.total_usec = total_usec;
 	m.bytes = mv->bytes;
 	finish_request(j, &m);
 }
 
-void automatic_move_refused(struct job *j, const struct requester *who, int error, const char *text)
+void automatic_move_refused(struct job *j, const struct requester *who, int error,
+			    const struct err *why)
 {
 	Mosix__MoveResult m = MOSIX__MOVE_RESULT__INIT;
 
 	if (who->pulls)
-		pull_ended(j, false, text);
+		pull_ended(j, false, why);
 	if (who->brings_home) {
-		snprintf(j->move.bring_problem, sizeof(j->move.bring_problem), "%.150s", text);
+		snprintf(j->move.bring_problem, sizeof(j->move.bring_problem), "%.150s", why->text);
 		PUBLISH(j->d, bring_ended, j->d);
 	}
 	if (!j->move.request)
@@ -215,6 +219,7 @@ void automatic_move_refused(struct job *j, const struct requester *who, int erro
 	m.gen = j->copy.gen;
 	m.to = j->move.request->decision.to;
 	m.refused = is_refusal(error);
-	m.text = (char *)text;
+	m.text = (char *)why->text;
+	m.cause = why->cause;
 	finish_request(j, &m);
 }

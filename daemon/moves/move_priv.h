@@ -17,8 +17,6 @@
 #include "policy/handover/handover.h"
 #include "proto/mosix.pb-c.h"
 
-#define MOVE_OVERTAKEN "user's move has taken precedence"
-
 struct copy;
 
 /* A balancer's request to move a job. The job owns it until the move ends. */
@@ -103,7 +101,7 @@ void move_abandon(struct job *j);
 /* Returns true if the job's current move is automatic rather than a user's request. */
 bool move_is_automatic(const struct job *j);
 /* Aborts the job's current move, if that is still possible. */
-void move_abort(struct job *j, const char *why);
+void move_abort(struct job *j, enum cause cause, const char *why);
 /* Resumes the move that an earlier daemon left in the job's record. */
 void arbiter_recover(struct job *j);
 /* Tells the arbiter that a copy of its job has ended, as @m reports, or is missing (@m is NULL). */
@@ -129,8 +127,8 @@ struct move *arbiter_for(struct mosixd *d, const struct handover_ref *ref);
 int move_queue_add(struct job *j, const struct node *target, const struct requester *who,
 		   struct node *link, struct err *e);
 /* Cancels the queued move, which must exist, and reports the error to its requester. */
-void move_queue_fail(struct job *j, int error, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
+void move_queue_fail(struct job *j, int error, enum cause cause, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
 bool move_queue_is_automatic(const struct job *j);
 /* Starts the queued move, if there is one. Call it when the wait is over. */
 void move_queue_start(struct job *j);
@@ -144,10 +142,10 @@ void move_queue_on_job_dropped(struct job *j);
 /* Handles a balancer's request to move a job of this home. Returns -EPROTO if it is invalid. */
 int moves_on_request(struct mosixd *d, uint32_t from, Mosix__MoveRequest *m);
 /* Reports the result of an automatic move to the node that asked for it, or to the bring. */
-void automatic_move_ended(struct move *mv, bool ok, const char *text, uint64_t total_usec);
+void automatic_move_ended(struct move *mv, bool ok, const struct err *why, uint64_t total_usec);
 /* Reports that a queued automatic move has failed before it could start. */
 void automatic_move_refused(struct job *j, const struct requester *who, int error,
-			    const char *text);
+			    const struct err *why);
 
 /* pull.c */
 /* Handles the request of a job's tether. Returns -EPROTO if it is invalid. */
@@ -155,7 +153,7 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m);
 /* True if the pull is for a queued job that listens on a free port. Home must have room for it. */
 bool pull_needs_room(const struct job *j);
 /* Notes how a move for the tether has ended. */
-void pull_ended(struct job *j, bool moved, const char *why);
+void pull_ended(struct job *j, bool moved, const struct err *why);
 
 /* participant.c: source and destination */
 void participant_command_guest(struct move *mv, enum handover_guest_command command);

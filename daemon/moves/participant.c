@@ -72,13 +72,13 @@ struct move *participant_for(struct mosixd *d, enum handover_role role,
 
 /* ------------------------------------------------------------------ to the guest */
 
-static void post_failed(struct move *mv, const char *text)
+static void post_failed(struct move *mv, const struct err *e)
 {
 	const struct handover_event ev = {
 		.kind = HANDOVER_GUEST,
 		.guest = HANDOVER_GUEST_FAILED,
 		.refused = true,
-		.text = text,
+		ERR_FIELDS(*e),
 	};
 
 	/* The caller is inside a step, so the event is queued until that step ends. */
@@ -95,7 +95,7 @@ static void begin_source(struct move *mv)
 	if (!n || !node_is_known(n)) {
 		err_set(&e, 0, "%s does not know node %u", node_title(mv->d, mv->d->config.self),
 			mv->begin->destination);
-		post_failed(mv, e.text);
+		post_failed(mv, &e);
 		return;
 	}
 	FAIL_POINT("daemon/source/begin");
@@ -117,7 +117,8 @@ static void begin_source(struct move *mv)
 	if (copy_send(c, MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mv->begin->base) < 0) {
 		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);
 		c->move_number = 0;
-		post_failed(mv, "The job's guest process does not answer; try again");
+		err_set(&e, 0, "The job's guest process does not answer; try again");
+		post_failed(mv, &e);
 	}
 }
 
@@ -160,7 +161,7 @@ static void begin_destination(struct move *mv)
 		r = copy_start(mv->d, mv->prepare->spec, mv->machine.ref.job, mv->machine.ref.gen,
 			       MOSIX__GUEST_STATE__GUEST_RESTORING, &c, &e);
 	if (r < 0) {
-		post_failed(mv, e.text);
+		post_failed(mv, &e);
 		return;
 	}
 	c->move_number = mv->machine.ref.move;
@@ -345,6 +346,7 @@ int participant_on_guest_frame(struct copy *c, const struct chan_frame *f, const
 	ev.guest = gm->event;
 	if (gm->event == HANDOVER_GUEST_FAILED) {
 		ev.text = ((const Mosix__MoveFailed *)m)->text;
+		ev.cause = ((const Mosix__MoveFailed *)m)->cause;
 		ev.refused = ((const Mosix__MoveFailed *)m)->refused;
 	}
 	update_copy_state(c, mv, gm->event);

@@ -22,9 +22,8 @@
 #include "daemon/home/saved/family_save.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
-#include "job/link/pull_text.h"
+#include "job/link/pull_cause.h"
 #include "policy/family/programs.h"
-#include "policy/handover/wording.h"
 
 #define MOVE_TRIES 3
 #define EARLY_TRIES 40 /* if the last one only came too soon, which would hide the real reason */
@@ -33,21 +32,19 @@
 #define RETRY_MS 10000
 #define DECLINE_MS INT64_C(60000)
 #define DOUBLINGS 6
-#define TO_SPREAD "it runs several busy processes, which can spread only from there"
 /* Searches for servers take at most these fractions of the daemon's time. */
 #define ALL_JOBS_SHARE 5
 #define ONE_JOB_SHARE 20
 #define MISSED_SEARCHES_MAX 32 /* beyond those shares, since nobody repeats such a report */
 
-/* No call waits for such a pull. */
 static bool is_to_spread(const struct job *j)
 {
-	return strcmp(j->pull.why, TO_SPREAD) == 0;
+	return j->pull.cause == PULL_TO_SPREAD;
 }
 
 bool pull_needs_room(const struct job *j)
 {
-	return j->spec->queue && strstr(j->pull.why, PULL_LISTENS);
+	return j->spec->queue && j->pull.cause == PULL_LISTENS;
 }
 
 static void warn_of_staying(struct job *j, const char *why)
@@ -55,7 +52,7 @@ static void warn_of_staying(struct job *j, const char *why)
 	struct err e;
 
 	err_set(&e, 0,
-		strstr(j->pull.why, PULL_WAITS)
+		j->pull.waits
 			? "%s; it waits on %s, because it cannot move: %s"
 			: "%s, but does so on %s and not at home, because it cannot move there: %s",
 		j->pull.why, node_title(j->d, j->copy.node), why);
@@ -88,24 +85,24 @@ static int64_t choose_stay_ms(struct job *j)
 	return program_stay_ms(p->repeats);
 }
 
-void pull_ended(struct job *j, bool moved, const char *why)
+void pull_ended(struct job *j, bool moved, const struct err *why)
 {
 	if (!moved) {
-		const bool was_early = why && strstr(why, HANDOVER_TOO_SOON);
+		const bool was_early = why->cause == CAUSE_TOO_SOON;
 
 		/* The job asks again from its new node. */
-		if (is_to_spread(j) || (why && strstr(why, MOVE_OVERTAKEN)))
+		if (is_to_spread(j) || why->cause == CAUSE_OVERTAKEN)
 			return;
 		/* The job can move, so its other calls must still bring it home. */
-		if (why && pull_needs_room(j) && strstr(why, PULL_NO_ROOM)) {
+		if (pull_needs_room(j) && why->cause == CAUSE_NO_ROOM) {
 			j->pull.listens_away_until_ms =
 				clock_ms() + (DECLINE_MS << j->pull.lacks_room);
 			j->pull.lacks_room = MIN(j->pull.lacks_room + 1, DOUBLINGS);
-			warn_of_staying(j, why);
+			warn_of_staying(j, why->text);
 			return;
 		}
 		if (++j->pull.failures >= (was_early ? EARLY_TRIES : MOVE_TRIES))
-			give_up(j, why);
+			give_up(j, why->text);
 		return;
 	}
 	j->pull.stays_until_ms = clock_ms() + choose_stay_ms(j);
@@ -151,14 +148,16 @@ static bool declines(const struct job *j)
 	return clock_ms() < j->pull.declines_until_ms;
 }
 
-static void start_pull(struct job *j, const char *why)
+static void start_pull(struct job *j, const Mosix__Pull *m)
 {
 	const struct requester who = {.by_daemon = true, .pulls = true};
 	struct err e;
 	int r;
 
-	snprintf(j->pull.why, sizeof(j->pull.why), "%s", why);
+	snprintf(j->pull.why, sizeof(j->pull.why), "%s", m->text);
 	text_make_safe(j->pull.why);
+	j->pull.cause = m->cause;
+	j->pull.waits = m->waits;
 	FAIL_POINT("daemon/pull");
 	r = move_start(j, nodes_find(j->d, j->d->config.self), &who, &e);
 	if (r < 0 && r != -EAGAIN && r != -EBUSY)
@@ -174,9 +173,14 @@ bool pull_may_spread(const struct job *j)
 /* Its processes may be tied to each other. Balancing then takes it away again, as a whole. */
 void pull_to_spread(struct job *j)
 {
+	const Mosix__Pull m = {
+		.text = (char *)"it runs several busy processes, which can spread only from there",
+		.cause = PULL_TO_SPREAD,
+	};
+
 	j->pull.spreads_from_ms = clock_ms() + program_stay_ms(j->pull.spreads);
 	j->pull.spreads = MIN(j->pull.spreads + 1, DOUBLINGS);
-	start_pull(j, TO_SPREAD);
+	start_pull(j, &m);
 }
 
 /* See daemon/copies/stray_datagrams.h. */
@@ -197,7 +201,7 @@ static void on_missed(struct job *j, const Mosix__Pull *m)
 	}
 	j->pull.missed_gen = m->gen;
 	if (!m->ended && !job_is_moving(j) && !j->move.queued)
-		start_pull(j, m->text);
+		start_pull(j, m);
 }
 
 int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
@@ -215,14 +219,14 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 		return 0;
 	}
 	if (declines(j))
-		found = strstr(m->text, PULL_WAITS) && clock_ms() >= j->pull.retries_at_ms;
-	else if (strstr(m->text, PULL_LISTENS) && clock_ms() < j->pull.listens_away_until_ms)
+		found = m->waits && clock_ms() >= j->pull.retries_at_ms;
+	else if (m->cause == PULL_LISTENS && clock_ms() < j->pull.listens_away_until_ms)
 		found = 0;
 	else
 		found = find_service(j, m);
 	if (found) {
 		if (found > 0 && !job_is_moving(j) && !j->move.queued)
-			start_pull(j, m->text);
+			start_pull(j, m);
 		if (!declines(j))
 			return 0;
 	}

@@ -31,31 +31,32 @@ static void queued_move_free(struct queued_move *w)
 	free(w);
 }
 
-static void report_failure(struct job *j, const struct requester *who, int error, const char *text)
+static void report_failure(struct job *j, const struct requester *who, int error,
+			   const struct err *why)
 {
 	if (who->by_daemon)
-		automatic_move_refused(j, who, error, text);
+		automatic_move_refused(j, who, error, why);
 	else
-		request_fail(j->d, who, error, "%s", text);
+		request_fail(j->d, who, error, "%s", why->text);
 }
 
-void move_queue_fail(struct job *j, int error, const char *fmt, ...)
+void move_queue_fail(struct job *j, int error, enum cause cause, const char *fmt, ...)
 {
 	struct requester who = j->move.queued->who;
-	char text[ERR_MAX];
+	struct err why = {.cause = cause};
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
+	vsnprintf(why.text, sizeof(why.text), fmt, ap);
 	va_end(ap);
 	queued_move_free(j->move.queued);
-	report_failure(j, &who, error, text);
+	report_failure(j, &who, error, &why);
 }
 
 void move_queue_on_job_dropped(struct job *j)
 {
 	if (j->move.queued)
-		move_queue_fail(j, ESRCH, "Job %s has ended", jobid_str(j->id).s);
+		move_queue_fail(j, ESRCH, CAUSE_OTHER, "Job %s has ended", jobid_str(j->id).s);
 }
 
 bool move_queue_is_automatic(const struct job *j)
@@ -65,7 +66,7 @@ bool move_queue_is_automatic(const struct job *j)
 
 static void fail_for_missing_link(struct job *j, const struct node *n)
 {
-	move_queue_fail(j, EHOSTUNREACH,
+	move_queue_fail(j, EHOSTUNREACH, CAUSE_OTHER,
 			"There is no link to %s%s%.300s (mosixctl nodes shows what can be reached)",
 			node_title(j->d, n->number), n->link_problem[0] ? ": " : "",
 			n->link_problem);
@@ -81,7 +82,7 @@ static void move_queue_on_timeout(struct ev_loop *loop, struct ev_timer *t, int 
 		fail_for_missing_link(j, n);
 	else
 		move_queue_fail(
-			j, EBUSY,
+			j, EBUSY, CAUSE_OTHER,
 			"The previous move of job %s is not over: %s has not confirmed that "
 			"its copy is gone",
 			jobid_str(j->id).s,
@@ -108,12 +109,12 @@ int move_queue_add(struct job *j, const struct node *target, const struct reques
 
 static void report_already_there(struct job *j, const struct requester *who)
 {
-	static const char text[] = "It is there already";
+	static const struct err why = {.text = "It is there already"};
 
 	if (who->by_daemon)
-		automatic_move_refused(j, who, ESTALE, text);
+		automatic_move_refused(j, who, ESTALE, &why);
 	else
-		request_done(j->d, who, text);
+		request_done(j->d, who, why.text);
 }
 
 void move_queue_start(struct job *j)
@@ -135,7 +136,7 @@ void move_queue_start(struct job *j)
 	r = target ? move_start(j, target, &who, &e)
 		   : err_set(&e, -ENOENT, "The target node is no longer in the cluster");
 	if (r < 0)
-		report_failure(j, &who, -r, e.text);
+		report_failure(j, &who, -r, &e);
 }
 
 static bool is_waiting_for_link(const struct job *j, const struct node *n)

@@ -143,6 +143,7 @@ int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m)
 		return -EPROTO;
 	ev.refused = m->refused;
 	ev.text = m->text;
+	ev.cause = m->cause;
 	mv = arbiter_for(d, &ev.ref);
 	if (!mv)
 		return 0;

@@ -116,8 +116,9 @@ static void send_failed(struct move *mv, uint32_t node, const struct handover_ac
 	Mosix__MoveFailed m = MOSIX__MOVE_FAILED__INIT;
 
 	PUT_REF(m, mv);
-	m.has_refused = true;
+	m.has_refused = m.has_cause = true;
 	m.refused = a->refused;
+	m.cause = a->cause;
 	m.text = (char *)a->text;
 	(void)node_send(mv->d, node, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
 }

@@ -6,10 +6,15 @@
 #include "daemon/moves/move_priv.h"
 #include "daemon/moves/split.h"
 
+static void on_job_killed(struct job *j, const char *why)
+{
+	move_abort(j, CAUSE_ENDED, why);
+}
+
 static void on_job_locked(struct job *j)
 {
 	if (move_is_automatic(j))
-		move_abort(j, "it was locked to where it is");
+		move_abort(j, CAUSE_OTHER, "it was locked to where it is");
 }
 
 /* These messages all carry a MoveRef, so their handler needs the type as well. */
@@ -62,7 +67,7 @@ const struct subscriptions moves_subscriptions = {
 	.guest_frame = participant_on_guest_frame,
 	.describe_copy = participant_describe_copy,
 	.job_dropped = move_queue_on_job_dropped,
-	.moving_job_killed = move_abort,
+	.moving_job_killed = on_job_killed,
 	.moving_job_locked = on_job_locked,
 	.moving_copy_gone = arbiter_on_copy_gone,
 	.moving_job_abandoned = move_abandon,

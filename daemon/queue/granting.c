@@ -22,7 +22,6 @@
 #include "daemon/memory/park_request.h"
 #include "daemon/queue/variables.h"
 #include "job/gpus/discovery.h"
-#include "job/link/pull_text.h"
 #include "policy/queue/room.h"
 
 #define JOB_CANNOT_MOVE \
@@ -305,7 +304,8 @@ int granting_take_room(struct mosixd *d, uint32_t home, Mosix__JobSpec *spec, ui
 	has_room = room_release(room, home, grant) ||
 		   (make_view(d, &v) == 0 && room_admits(room, &v, &need));
 	if (!has_room || (need.gpus && !spec->cards))
-		return err_set(e, -EAGAIN, "%s " PULL_NO_ROOM, node_title(d, d->config.self));
+		return err_because(e, -EAGAIN, CAUSE_NO_ROOM, "%s has no room for the job now",
+				   node_title(d, d->config.self));
 	if (spec->cards && variables_set_gpus(spec, has_nvidia(d->own_info, spec->cards)) < 0)
 		return err_sys(e, -ENOMEM, "cannot tell the job its GPUs");
 	return 0;

@@ -98,7 +98,7 @@ void guest_job_init(struct guest *g);
 /* Takes m->spec. Borrows @bundle, which may be -1; see job/init/init.h. */
 void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle);
 /* Tells home that GuestStart has failed. The process then ends. */
-void guest_start_failed(struct guest *g, int error, bool exec, const char *text);
+void guest_start_failed(struct guest *g, int error, bool exec, enum cause cause, const char *text);
 int guest_build_container(struct guest *g, struct err *e);
 /* Makes the child @init the first process of the copy. Returns 0 or -errno. */
 int guest_job_adopt(struct guest *g, pid_t init, struct err *e);

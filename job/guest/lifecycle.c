@@ -109,16 +109,17 @@ static void on_events_taken(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* --------------------------------------------------------------------------------- start */
 
-void guest_start_failed(struct guest *g, int error, bool exec, const char *text)
+void guest_start_failed(struct guest *g, int error, bool exec, enum cause cause, const char *text)
 {
 	Mosix__GuestStartResult m = MOSIX__GUEST_START_RESULT__INIT;
 
-	m.has_job = m.has_gen = m.has_error = m.has_exec_error = true;
+	m.has_job = m.has_gen = m.has_error = m.has_exec_error = m.has_cause = true;
 	m.job = g->copy.job;
 	m.gen = g->copy.gen;
 	m.error = exec ? 0 : error;
 	m.exec_error = exec ? error : 0;
 	m.text = (char *)text;
+	m.cause = cause;
 	m.has_own_fault = m.own_fault = life.own_fault;
 	m.has_pid = life.has_begun;
 	m.pid = (int32_t)g->copy.init;
@@ -146,7 +147,7 @@ static void on_program_started(struct guest *g)
 	if (r >= 0 && job_copy_is_borrowed(&g->copy))
 		r = borrowed_begin(&g->copy, streams_stdio(g->streams), &e);
 	if (r < 0) {
-		guest_start_failed(g, -r, false, e.text);
+		guest_start_failed(g, -r, false, e.cause, e.text);
 		return;
 	}
 	lease_start(g->lease, false);
@@ -208,7 +209,7 @@ static void on_init_error(struct ev_loop *loop, ev_io *w, int revents)
 	if (n == sizeof(ie)) {
 		container_explain(&g->copy.container, &life.init_spec, &ie, &e);
 		life.own_fault = is_own_fault(&ie);
-		guest_start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, e.text);
+		guest_start_failed(g, (int)ie.error, ie.stage == INIT_STAGE_EXEC, e.cause, e.text);
 	} else {
 		on_program_started(g);
 	}
@@ -406,7 +407,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 	/* Another node must not name our processes. */
 	if (m->spec->split &&
 	    (m->restore ? m->gen <= 2 : !job_copy_is_at_home(&g->copy) || m->gen != 1)) {
-		guest_start_failed(g, EPERM, false, "only its home can split a job");
+		guest_start_failed(g, EPERM, false, CAUSE_OTHER, "only its home can split a job");
 		return;
 	}
 	job_mark_clear(g->copy.job, JOB_MARK_UNSTARTED);
@@ -432,7 +433,7 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 		life.has_begun = r < 0;
 	}
 	if (r < 0) {
-		guest_start_failed(g, -r, false, e.text);
+		guest_start_failed(g, -r, false, e.cause, e.text);
 		return;
 	}
 	watch_io(&life.error_io, life.error_fd, EV_READ);
@@ -533,7 +534,8 @@ static void on_init_exit(struct ev_loop *loop, ev_io *w, int revents)
 	stats_note_rss(g->stats, (uint64_t)usage.ru_maxrss << 10);
 	guest_job_unwatch(g);
 	g->copy.init = 0;
-	GUEST_STEP(g, INIT_GONE, .refused = true, .text = "the job has just ended");
+	GUEST_STEP(g, INIT_GONE, .refused = true, .text = "the job has just ended",
+		   .cause = CAUSE_ENDED);
 }
 
 void guest_job_end_boost(const struct guest *g)
@@ -671,7 +673,7 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 	const int reach = (m->group ? INIT_TO_GROUP : 0) | (m->all ? INIT_TO_ALL : 0);
 
 	if (m->signal == SIGKILL)
-		GUEST_STEP(g, SIGKILL, .text = "The job was killed");
+		GUEST_STEP(g, SIGKILL, .text = "The job was killed", .cause = CAUSE_ENDED);
 	if (m->signal == SIGKILL && m->seq && m->seq <= g->signal_seq && g->copy.init &&
 	    !job_copy_is_frozen(&g->copy)) {
 		life.killed = true;

@@ -8,7 +8,6 @@
 #include <assert.h>
 
 #include "policy/handover/table.h"
-#include "policy/handover/wording.h"
 
 void handover_arbiter_init(struct handover *m, uint32_t home, const struct handover_ref *ref,
 			   const struct handover_job *job, uint32_t source, uint32_t destination)
@@ -96,7 +95,8 @@ static const char *failure_text(const struct handover_event *ev, enum handover_t
 		[TRIGGER_DEAD_D] = "the destination has died",
 		[TRIGGER_GONE_S] = "the job ended before it could move",
 		[TRIGGER_GIVE_UP] = "the move was given up",
-		[TRIGGER_PREPARE] = HANDOVER_TOO_SOON,
+		[TRIGGER_PREPARE] =
+			"an earlier attempt to move the job here is still being cleaned up",
 		[TRIGGER_BEGIN] =
 			"the job is not on the source, or cannot be moved in its present state",
 		[TRIGGER_COMMIT] = "the copy is gone",
@@ -159,7 +159,7 @@ static void set_receiver(const struct handover *m, struct handover_action *a)
 }
 
 static void perform_op(struct handover *m, enum handover_op op, const struct handover_event *ev,
-		       const char *why, struct handover_actions *acts)
+		       enum handover_trigger trigger, struct handover_actions *acts)
 {
 	struct handover_action a = action_templates[op];
 
@@ -181,7 +181,8 @@ static void perform_op(struct handover *m, enum handover_op op, const struct han
 	/* MoveFailed in direct reply to a message is a refusal: the job was not disturbed. */
 	if (op == OP_SEND_FAILED)
 		a.refused = ev->kind == HANDOVER_MESSAGE || ev->refused;
-	a.text = why;
+	a.text = failure_text(ev, trigger);
+	a.cause = trigger == TRIGGER_PREPARE ? CAUSE_TOO_SOON : ev->cause;
 
 	assert(acts->count < HANDOVER_ACTIONS_MAX);
 	acts->list[acts->count++] = a;
@@ -215,7 +216,6 @@ int handover_step(struct handover *m, const struct handover_event *ev, struct ha
 {
 	enum handover_trigger trigger = handover_trigger(m, ev);
 	const struct handover_row *row = handover_find_row(m, ev);
-	const char *why = failure_text(ev, trigger);
 
 	ret->count = 0;
 	if (!row) {
@@ -226,7 +226,7 @@ int handover_step(struct handover *m, const struct handover_event *ev, struct ha
 	adopt_sender(m, ev, trigger);
 	m->has_locks |= ev->has_locks;
 	for (size_t i = 0; i < HANDOVER_ROW_OPS && row->ops[i] != OP_END; i++)
-		perform_op(m, row->ops[i], ev, why, ret);
+		perform_op(m, row->ops[i], ev, trigger, ret);
 	if (row->next != HANDOVER_SAME)
 		m->state = row->next;
 	return 0;

@@ -153,6 +153,7 @@ static int ask_all(struct ctl *ctl, struct round *r)
 		n->state = row->state ? row->state : "";
 		n->version = node_version_of(row);
 		n->criu_problem = row->info ? row->info->criu_problem : NULL;
+		n->criu_cause = row->info ? row->info->criu_cause : CAUSE_OTHER;
 		if (row->up)
 			request_report(&r->list[i]);
 	}

@@ -11,11 +11,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/err.h"
+
 struct checked_node {
 	const char *name; /* for display */
 	const char *state;
 	const char *version; /* of MOSIX; NULL = not known */
 	const char *criu_problem;
+	enum cause criu_cause;
 	const char *error; /* why there is no report, or NULL */
 	json_t *report;    /* borrowed; NULL = none */
 	uint32_t number;

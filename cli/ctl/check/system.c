@@ -2,7 +2,6 @@
 /* mosixctl check: reports on criu, SELinux, AppArmor and GPUs (daemon/check/system.h). */
 #include <string.h>
 
-#include "ckpt/criu/criu_usable.h"
 #include "cli/ctl/check/judge_priv.h"
 #include "common/word_list.h"
 
@@ -17,7 +16,7 @@ static const char *source_of_criu(const struct checked_node *n)
 					       "almalinux", "ol",   NULL};
 	const char *id = system_fact(n, "id");
 
-	if (strstr(n->criu_problem, CRIU_IS_UNTESTED))
+	if (n->criu_cause == CAUSE_UNTESTED_CRIU)
 		return "";
 	if (!strcmp(id, "debian") && !strcmp(system_fact(n, "version"), "12"))
 		return " On Debian 12, build it from Debian 14's source package.";
@@ -30,11 +29,10 @@ static const char *source_of_criu(const struct checked_node *n)
 
 static void judge_criu(const struct checked_node *n, struct findings *f)
 {
-	bool is_of_kernel;
+	const bool is_of_kernel = n->criu_cause == CAUSE_KERNEL;
 
 	if (!n->criu_problem || !*n->criu_problem)
 		return;
-	is_of_kernel = !strstr(n->criu_problem, "criu");
 	finding_add(f, "criu", false, format_text("jobs cannot move to or from %s", n->name),
 		    is_of_kernel ? format_text("%s See doc/manual/versions.md.", n->criu_problem)
 				 : format_text("%s%s See \"Getting criu\" in doc/manual/setup.md.",

@@ -18,7 +18,6 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/witness/request.h"
-#include "common/word_list.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/job_pids.h"
@@ -37,7 +36,6 @@
 #define DELAYS_MAX 60u
 #define REQUESTS_MAX 16
 #define USEC 1000000
-#define HAS_LEFT "It has left its node; try again"
 
 struct save_request {
 	struct save_request *next;
@@ -46,22 +44,6 @@ struct save_request {
 	bool is_cancelled;
 	char path[];
 };
-
-/* The results that call for another order. Guests of all releases send these very words. */
-static const char *const busy_texts[] = {
-	HAS_LEFT,
-	"The job has to move; try again",
-	"The job is busy; try again",
-	"The job is starting, moving or ending; try again",
-	"The job's guest process does not answer; try again",
-	"The previous checkpoint is still being written; try again",
-	"The job has ended or left its node",
-	NULL,
-};
-
-/* A series has not failed if its job ends. */
-static const char *const end_texts[] = {"It has ended", "the job has just ended",
-					"The job was killed", NULL};
 
 int checkpoint_check_node(const struct node *n, struct err *e)
 {
@@ -309,7 +291,7 @@ bool checkpoint_cancel(struct job *j, const char *path)
 	else if (path)
 		return false;
 	if (j->spec->spread && c->req && !c->who.by_daemon) {
-		checkpoint_fail(j, "It was cancelled");
+		checkpoint_fail(j, CAUSE_OTHER, "It was cancelled");
 		return true;
 	}
 	return c->req && !c->who.by_daemon && c->gen == j->copy.gen &&
@@ -382,7 +364,7 @@ void checkpoint_tick(struct job *j)
 	int r;
 
 	if (c->gen != j->copy.gen)
-		checkpoint_fail(j, HAS_LEFT);
+		checkpoint_fail(j, CAUSE_BUSY, "It has left its node; try again");
 	order_request(j);
 	/* The checkpoint of a former home is valid only until the cluster key changes. */
 	if (!c->due_usec && j->spec->former_job && j->spec->recover)
@@ -420,7 +402,7 @@ void checkpoints_note_signal(struct job *j, uint32_t signal)
 		return;
 	if (!j->spec->spread)
 		(void)send_order(j, c->req, &m);
-	checkpoint_fail(j, "It has ended");
+	checkpoint_fail(j, CAUSE_ENDED, "It has ended");
 }
 
 bool checkpoint_describe(const struct job *j, struct err *ret)
@@ -444,7 +426,7 @@ bool checkpoint_describe(const struct job *j, struct err *ret)
 
 /* ------------------------------------------------------------------ the result */
 
-void checkpoint_fail(struct job *j, const char *why)
+void checkpoint_fail(struct job *j, enum cause cause, const char *why)
 {
 	struct job_checkpoints *c = &j->checkpoints;
 	struct save_request *q = ordered_request(j);
@@ -457,7 +439,7 @@ void checkpoint_fail(struct job *j, const char *why)
 		parking_refused(j, &c->who, why);
 		return;
 	}
-	c->delays = word_list_has(busy_texts, why) && c->delays < DELAYS_MAX ? c->delays + 1 : 0;
+	c->delays = cause == CAUSE_BUSY && c->delays < DELAYS_MAX ? c->delays + 1 : 0;
 	if (q && q->is_cancelled) {
 		fail_request(j, q, EIO, "It was cancelled");
 	} else if (q && c->delays) {
@@ -465,7 +447,7 @@ void checkpoint_fail(struct job *j, const char *why)
 	} else if (q) {
 		j->d->counters.checkpoints[false]++;
 		fail_request(j, q, EIO, why);
-	} else if (!c->delays && !word_list_has(end_texts, why)) {
+	} else if (!c->delays && cause != CAUSE_ENDED) {
 		series_failed(j, why);
 	}
 }
@@ -506,7 +488,7 @@ int checkpoints_on_result(struct mosixd *d, uint32_t from, Mosix__CheckpointResu
 	if (!j || j->copy.node != from || !m->req || m->req != j->checkpoints.req)
 		return 0;
 	if (m->error) {
-		checkpoint_fail(j, m->error);
+		checkpoint_fail(j, m->cause, m->error);
 		return 0;
 	}
 	if (j->checkpoints.parks)

@@ -13,8 +13,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "ckpt/criu/image_directory.h"
-#include "ckpt/movable/numbered_files.h"
+#include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -198,14 +197,14 @@ void recovery_give_up(struct job *j)
  * Returns true if only one node may restore the job, and has not been tried. A locked file with
  * other numbers keeps its job from moving, so the node that has lost it has saved it too.
  */
-static bool plan_way_back(struct job *j, const char *why)
+static bool plan_way_back(struct job *j, enum cause cause)
 {
 	struct job_checkpoints *c = &j->checkpoints;
 	uint32_t node = 0;
 
-	if (checkpoint_needs_home(j, why))
+	if (checkpoint_needs_home(j, cause))
 		node = j->d->config.self;
-	else if (why && strstr(why, NUMBERS_MISMATCH) && j->copy.node != c->lost_on)
+	else if (cause == CAUSE_FILE_NUMBERS && j->copy.node != c->lost_on)
 		node = c->lost_on;
 	c->goes_back_to = c->goes_back_to ? 0 : node;
 	return c->goes_back_to;
@@ -255,10 +254,11 @@ void recovery_await_node_for_child(struct job *root, Mosix__NodeInfo **cpu)
 
 void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 {
-	const bool is_cpu_refused = m->error && m->text && strstr(m->text, CPU_OWN_KIND);
-	const bool is_full = m->error && m->text && strstr(m->text, IMAGES_NO_MEMORY);
+	const bool is_cpu_refused = m->error && m->text && m->cause == CAUSE_REGISTERS;
+	const bool is_full = m->error && m->cause == CAUSE_NO_MEMORY;
 	struct err e;
 
+	j->checkpoints.lacked_memory = is_full;
 	if (m->refused || is_full)
 		PUBLISH(j->d, place_refused, j->d, j->id, j->copy.node);
 	if (is_cpu_refused && may_recover(j) && return_to_saved_cpu(j)) {
@@ -276,12 +276,12 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->checkpoints.lease_usec = clock_usec() + REFUSED_SECONDS * 1000000;
 	} else if (m->error) {
 		/* A first try keeps all mounts: a former mount point may hold the job's files. */
-		if ((plan_way_back(j, m->text) || checkpoint_drop_gone_mounts(j)) &&
+		if ((plan_way_back(j, m->cause) || checkpoint_drop_gone_mounts(j)) &&
 		    may_recover(j)) {
 			job_end(j, NULL, m->text);
 			j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 			job_send_kill(j);
-		} else if ((is_full || (m->text && strstr(m->text, "try again"))) &&
+		} else if ((is_full || is_cpu_refused || m->cause == CAUSE_TRANSIENT) &&
 			   may_recover(j)) {
 			job_end(j, NULL, m->text); /* this counts as a try */
 			job_send_kill(j);
@@ -373,7 +373,7 @@ static uint32_t find_preferred_node(const struct job *j)
 	if (TEST_NUMBER("recovery/node", 0))
 		return (uint32_t)TEST_NUMBER("recovery/node", 0);
 	if (lost_on == j->d->config.self)
-		return j->d->admin.drain || strstr(j->end.reason, IMAGES_NO_MEMORY) ? 0 : lost_on;
+		return j->d->admin.drain || j->checkpoints.lacked_memory ? 0 : lost_on;
 	return j->spec->lock && !j->checkpoints.lost_on ? lost_on : 0;
 }
 

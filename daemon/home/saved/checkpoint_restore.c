@@ -12,7 +12,6 @@
 #include <sys/param.h>
 
 #include "ckpt/checkpoint/child_files.h"
-#include "ckpt/files/shared_files.h"
 #include "ckpt/process/verify_report.h"
 #include "ckpt/state/bound_names.h"
 #include "common/checkpoint/head.h"
@@ -455,19 +454,19 @@ int checkpoint_accept_job(struct job *j, const Mosix__JobStart *m, struct err *e
 	return r;
 }
 
-bool checkpoint_needs_home(const struct job *j, const char *why)
+bool checkpoint_needs_home(const struct job *j, enum cause cause)
 {
-	return why && strstr(why, SHARED_ONLY_AT_HOME) && !j->life.is_killed &&
+	return cause == CAUSE_NEEDS_HOME && !j->life.is_killed &&
 	       j->copy.node != j->d->config.self && job_spec_allows(j->spec, j->d->config.self);
 }
 
 /* family_restore.c does this for a child. */
-bool checkpoint_restore_at_home(struct job *j, const char *why)
+bool checkpoint_restore_at_home(struct job *j, enum cause cause, const char *why)
 {
 	const struct node *home = nodes_find(j->d, j->d->config.self);
 	struct err e;
 
-	if (j->spec->parent || !checkpoint_needs_home(j, why) ||
+	if (j->spec->parent || !why || !checkpoint_needs_home(j, cause) ||
 	    checkpoint_check_node(home, NULL) < 0 ||
 	    compatibility_check_saved(node_info(home), home, &j->cpu_features, NULL) < 0)
 		return false;

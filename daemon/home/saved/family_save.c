@@ -50,7 +50,7 @@ static struct save {
 	struct member root, children[CHILDREN_MAX];
 	size_t count;
 	struct save *next;
-} *saves;
+} * saves;
 
 static struct save *find_save(uint64_t root)
 {
@@ -80,10 +80,11 @@ static void blame(const struct save *s, uint64_t job, const char *why, struct er
 			j ? j->spec->name : "ended", why);
 }
 
-static void note_failure(struct save *s, struct member *m, const char *why)
+static void note_failure(struct save *s, struct member *m, enum cause cause, const char *why)
 {
 	m->failures += cut_is_fixed(&s->cut) ? CHILD_TRIES : 1;
 	blame(s, m->job, why, &s->problem);
+	s->problem.cause = m == &s->root ? cause : CAUSE_OTHER;
 }
 
 /* -------------------------------------------------------------------------------- orders */
@@ -103,7 +104,7 @@ static void send_step(struct save *s, struct member *m, Mosix__FamilyStep step,
 	m->is_done = false;
 	r = node_send(s->job->d, m->node, MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &order.base);
 	if (r < 0 && step)
-		note_failure(s, m,
+		note_failure(s, m, CAUSE_OTHER,
 			     r == -EMSGSIZE ? "it has too many children for a checkpoint"
 					    : "its node cannot be reached");
 }
@@ -126,7 +127,7 @@ static void hold(struct save *s, struct member *m, struct checkpoint_task task)
 	m->saved.file = strdup(basename(task.path));
 	err_set(&e, 0, "out of memory");
 	if (!m->saved.file || checkpoint_send_order(j, &task, &e) < 0) {
-		note_failure(s, m, e.text);
+		note_failure(s, m, e.cause, e.text);
 		return;
 	}
 	m->req = task.req;
@@ -186,7 +187,7 @@ static void hang_up_on_deputies(struct save *s, struct member *m)
 		if (c->is_family_deputy || process_has_ended(&c->process))
 			conn_fail(c->conn, -ECONNRESET);
 		else
-			note_failure(s, m,
+			note_failure(s, m, CAUSE_OTHER,
 				     "it runs a command of MOSIX; try again when that has ended");
 	}
 }
@@ -208,7 +209,7 @@ static void describe_child(struct save *s, struct member *m)
 
 	if (proc_ns_pid(j->deputy.pid, &deputy) < 0 || process_has_ended(&j->deputy) ||
 	    (m->host && !host))
-		note_failure(s, m, "it has just been killed; try again");
+		note_failure(s, m, CAUSE_OTHER, "it has just been killed; try again");
 	m->saved.has_node = m->saved.has_deputy = m->saved.has_pulled = true;
 	m->saved.node = m->node;
 	if (host) {
@@ -385,7 +386,7 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 		cancel_all(s);
 		break;
 	case CUT_FAIL:
-		checkpoint_fail(s->job, why.text);
+		checkpoint_fail(s->job, why.cause, why.text);
 		break;
 	}
 }
@@ -403,11 +404,11 @@ static void note_step(struct save *s, struct member *m)
 		m->req = 0; /* its file is on disk, whatever becomes of it now */
 }
 
-static void note_order_ended(struct save *s, struct member *m, const char *why)
+static void note_order_ended(struct save *s, struct member *m, enum cause cause, const char *why)
 {
 	m->req = 0;
 	if (m->step && (!m->is_ending || cut_is_fixed(&s->cut)))
-		note_failure(s, m, why);
+		note_failure(s, m, cause, why);
 }
 
 static void speak_for_family(struct save *s, Mosix__CheckpointResult *result)
@@ -442,7 +443,8 @@ static bool take_result(uint32_t from, Mosix__CheckpointResult *result)
 		return true;
 	}
 	if (result->error || (!result->more && m->step != STEP(PUBLISH))) {
-		note_order_ended(s, m, result->error ? result->error : "it has left out a step");
+		note_order_ended(s, m, result->cause,
+				 result->error ? result->error : "it has left out a step");
 		return true;
 	}
 	if (m != &s->root)
@@ -473,7 +475,7 @@ void family_save_on_link_down(const struct node *n)
 	for (struct save *s = saves; s; s = s->next) {
 		for (struct member *m = s->children; m < s->children + s->count; m++) {
 			if (m->req && m->node == n->number)
-				note_order_ended(s, m, "the link to its node broke");
+				note_order_ended(s, m, CAUSE_OTHER, "the link to its node broke");
 		}
 	}
 }

@@ -461,9 +461,9 @@ void parking_on_start_result(struct job *j, const Mosix__GuestStartResult *m)
 {
 	if (m->error) {
 		j->checkpoints.parking->was_refused = m->refused;
-		if (checkpoint_needs_home(j, m->text))
+		if (checkpoint_needs_home(j, m->cause))
 			j->checkpoints.parking->needs_home_until_ms = clock_ms() + AWAITS_HOME_MS;
-		j->keeps_registers |= m->text && strstr(m->text, CPU_OWN_KIND);
+		j->keeps_registers |= m->cause == CAUSE_REGISTERS;
 		JOB_STEP(j, START_FAILED, .text = m->text);
 		return;
 	}

@@ -15,7 +15,7 @@
 #include "common/number.h"
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
-#include "job/link/pull_text.h"
+#include "job/link/pull_cause.h"
 #include "policy/family/talk.h"
 
 /* No event says that the job has read or closed, so we look, ever more rarely. */
@@ -25,7 +25,7 @@
 #define SHARED_BUFFER_BYTES (10 << 10)
 #define FORWARDED_TURNS 2 /* such a call also needs a process that copies its data */
 #define BLOCKED_SECONDS 10
-#define PASSED "it gets a descriptor, credentials or urgent data through a socket" PULL_WAITS
+#define PASSED "it gets a descriptor, credentials or urgent data through a socket" PULL_WAITS_TEXT
 #define CHATTY "it talks more than it computes"
 
 struct entry {
@@ -538,12 +538,17 @@ bool carried_allows_pull(struct carried *c, const char *why)
 	return false;
 }
 
-const char *carried_find_wish(const struct carried *c)
+bool carried_needs_home(const struct carried *c)
 {
 	const struct entry *e;
 
 	DL_SEARCH_SCALAR(c->entries, e, needs_home, true);
-	return e ? PASSED : c->wish;
+	return e;
+}
+
+const char *carried_find_wish(const struct carried *c)
+{
+	return carried_needs_home(c) ? PASSED : c->wish;
 }
 
 void carried_give_up(struct carried *c)

@@ -104,6 +104,8 @@ void carried_want_home(struct carried *c, const char *why);
 bool carried_allows_pull(struct carried *c, const char *why);
 /* Returns the reason of carried_want_home(), or NULL. */
 const char *carried_find_wish(const struct carried *c);
+/* True if the job cannot go on where it is without that. */
+bool carried_needs_home(const struct carried *c);
 /* It cannot come now. The wish stays if a socket's input has to wait for that. */
 void carried_give_up(struct carried *c);
 

@@ -28,11 +28,13 @@ static void send_result(struct guest *g, uint64_t req, Mosix__CheckpointResult *
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_CHECKPOINT_RESULT, &m->base);
 }
 
-static void send_error(struct guest *g, uint64_t req, const char *text)
+static void send_error(struct guest *g, uint64_t req, enum cause cause, const char *text)
 {
 	Mosix__CheckpointResult m = MOSIX__CHECKPOINT_RESULT__INIT;
 
 	m.error = (char *)text;
+	m.has_cause = true;
+	m.cause = cause;
 	m.has_is_ending = m.is_ending =
 		g->copy.spec && g->copy.spec->parent && guest_job_has_ended(g);
 	send_result(g, req, &m);
@@ -62,11 +64,11 @@ void checkpoint_report_step(struct guest *g, Mosix__FamilyStep step, Mosix__Save
 	send_result(g, checkpoint.req, &m);
 }
 
-void checkpoint_fail(struct guest *g, const char *text)
+void checkpoint_fail(struct guest *g, enum cause cause, const char *text)
 {
 	store_process_cancel(g->store);
 	msg_free(steal_ptr(g->copy.parking));
-	send_error(g, checkpoint.req, text);
+	send_error(g, checkpoint.req, cause, text);
 	checkpoint.req = 0;
 }
 
@@ -87,7 +89,7 @@ void guest_save_stored(void *g, const Mosix__CheckpointResult *result)
 	if (!result) {
 		GUEST_STEP(g, CANCEL, .text = "The process that writes the checkpoint was killed");
 	} else if (result->error) {
-		GUEST_STEP(g, CANCEL, .text = result->error);
+		GUEST_STEP(g, CANCEL, .text = result->error, .cause = result->cause);
 	} else {
 		checkpoint.bytes = result->bytes;
 		err_set(&checkpoint.warning, 0, "%s", result->warning ? result->warning : "");
@@ -102,7 +104,7 @@ static void refuse_save(struct guest *g, const struct guest_event *ev)
 {
 	const Mosix__CheckpointRequest *m = ev->detail;
 
-	send_error(g, m->req, "The job is starting, moving or ending; try again");
+	send_error(g, m->req, CAUSE_BUSY, "The job is starting, moving or ending; try again");
 }
 
 static int spawn_store(struct guest *g, const Mosix__CheckpointRequest *m, struct err *e)
@@ -126,9 +128,10 @@ static void start_store(struct guest *g, const struct guest_event *ev)
 	struct err e;
 
 	if (store_process_pid(g->store)) {
-		send_error(g, m->req, "The previous checkpoint is still being written; try again");
+		send_error(g, m->req, CAUSE_BUSY,
+			   "The previous checkpoint is still being written; try again");
 	} else if (spawn_store(g, m, &e) < 0) {
-		send_error(g, m->req, e.text);
+		send_error(g, m->req, e.cause, e.text);
 	} else {
 		checkpoint.req = m->req;
 		GUEST_STEP(g, STORE_STARTED, .detail = m);
@@ -137,7 +140,7 @@ static void start_store(struct guest *g, const struct guest_event *ev)
 
 static void yield_to_move(struct guest *g, const struct guest_event *ev)
 {
-	GUEST_STEP(g, CANCEL, .text = "The job has to move; try again");
+	GUEST_STEP(g, CANCEL, .text = "The job has to move; try again", .cause = CAUSE_BUSY);
 	guest_step(g, *ev);
 }
 

@@ -251,7 +251,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 	if (ev->kind == ENGINE_RESTORED)
 		later_writes_release(g);
 	if (r < 0)
-		GUEST_STEP(g, FAILED, .text = e.text);
+		GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 	else if (ev->kind == ENGINE_RESTORED)
 		family_steps_reach(g, finish_restore);
 }
@@ -315,7 +315,7 @@ static void prepare_destination(struct guest *g, const struct guest_event *ev)
 	if (prepare_restore(g, &e) < 0 ||
 	    (!ev->move && store_process_start(g->store, g->copy.parking ? "resume" : "load",
 					      ev->detail, &e) < 0))
-		GUEST_STEP(g, FAILED, .text = e.text);
+		GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 }
 
 static void send_prepared(struct guest *g, const struct guest_event *ev)
@@ -431,7 +431,7 @@ static void leave_failed(struct guest *g, const struct guest_event *ev)
 	if (ev->move)
 		daemon_farewell(g->daemon, MOSIX__MSG_TYPE__MSG_MOVE_FAILED, &m.base);
 	else
-		guest_start_failed(g, EIO, false, ev->text);
+		guest_start_failed(g, EIO, false, ev->cause, ev->text);
 }
 
 guest_action_fn *const guest_destination_actions[GUEST_ACTIONS] = {

@@ -361,9 +361,12 @@ static int rewind_job(struct guest *g, struct err *e)
 	if (r < 0)
 		return err_sys(e, r,
 			       "cannot ask home what the job has written since the checkpoint");
+	/* ESTALE: the witness was restarted, and has lost what this restore had told it. */
 	for (lines = witness_data(&m); (line = witness_next_line(&lines));) {
 		if (m.error)
-			return err_set(e, -EIO, "%s", line);
+			return err_because(e, -EIO,
+					   m.error == ESTALE ? CAUSE_TRANSIENT : CAUSE_OTHER, "%s",
+					   line);
 		move_warn_of_harm(g, line);
 	}
 	return 0;

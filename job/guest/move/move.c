@@ -159,12 +159,13 @@ Mosix__MoveFailed move_failure(const struct guest *g, const struct guest_event *
 {
 	Mosix__MoveFailed m = MOSIX__MOVE_FAILED__INIT;
 
-	m.has_move = m.has_job = m.has_gen = m.has_refused = true;
+	m.has_move = m.has_job = m.has_gen = m.has_refused = m.has_cause = true;
 	m.move = ev->move;
 	m.job = g->copy.job;
 	m.gen = ev->gen;
 	m.refused = ev->refused;
 	m.text = (char *)ev->text;
+	m.cause = ev->cause;
 	return m;
 }
 
@@ -194,7 +195,7 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 		GUEST_STEP(g, WORKER_DIED, .text = killed);
 	else if (ev->kind == ENGINE_FAILED || ev->kind == ENGINE_FINISHED)
 		GUEST_STEP(g, WORKER_ENDED, .refused = is_source && ev->refused,
-			   .text = ev->text[0] ? ev->text : killed);
+			   .text = ev->text[0] ? ev->text : killed, .cause = ev->cause);
 	else
 		move.on_event(g, ev);
 }

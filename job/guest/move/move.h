@@ -57,7 +57,7 @@ int64_t source_frozen_usec(void);
 /* checkpoint.c */
 void checkpoint_report_progress(struct guest *g, uint64_t bytes);
 void checkpoint_report_step(struct guest *g, Mosix__FamilyStep step, Mosix__SavedFamily *family);
-void checkpoint_fail(struct guest *g, const char *text);
+void checkpoint_fail(struct guest *g, enum cause cause, const char *text);
 
 /* carried_state.c */
 int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t **ret,

@@ -228,11 +228,12 @@ static void warn_of_harms(struct guest *g, const struct obstacles *o)
 /* Returns true if the search has found that the job can move. Otherwise it fails the move. */
 static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 {
+	const bool has_ended = guest_job_has_ended(g);
 	char reasons[ERR_MAX] = "";
 	const char *text = reasons;
 	size_t len = 0;
 
-	if (guest_job_has_ended(g))
+	if (has_ended)
 		text = "the job has just ended";
 	else if (streams_is_skipping(g->streams))
 		text = "the job is still skipping the input that it read before its checkpoint";
@@ -246,7 +247,8 @@ static bool accept_or_refuse(struct guest *g, const struct obstacles *o)
 			len += (size_t)snprintf(reasons + len, sizeof(reasons) - len, "%s%s",
 						i ? " " : "", o->reasons[i]);
 	if (*text)
-		GUEST_STEP(g, FAILED, .refused = true, .text = text);
+		GUEST_STEP(g, FAILED, .refused = true, .text = text,
+			   .cause = has_ended ? CAUSE_ENDED : CAUSE_OTHER);
 	return !*text && !refuse_if_harmful(g, o);
 }
 
@@ -319,7 +321,7 @@ static void mute_network(struct guest *g)
 	struct err e;
 
 	if (network_mute(g->network, &e) < 0)
-		GUEST_STEP(g, FAILED, .text = e.text);
+		GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 	else if (move_call_has_failed(engine_continue(move_engine())))
 		GUEST_STEP(g, FAILED, .text = "cannot tell the migration worker to continue");
 }
@@ -341,7 +343,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 
 	/* The dump has written the job's mapped pages back, and has flushed its files. */
 	if (ev->kind == ENGINE_DUMPED && obstacles_has_lost_writes(&g->copy, &e)) {
-		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		GUEST_STEP(g, FAILED, .refused = true, ERR_FIELDS(e));
 	} else if (ev->kind == ENGINE_PAUSE) {
 		GUEST_STEP(g, PAUSE, .detail = ev);
 	} else if (ev->kind == ENGINE_GO_ON) {
@@ -372,7 +374,7 @@ static void start_worker(struct guest *g, const struct guest_event *ev)
 	source.checked_at = ev_time();
 	move_note_step("looked at");
 	if (move_start_worker(g, ENGINE_SOURCE, on_worker_event, &e) < 0)
-		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		GUEST_STEP(g, FAILED, .refused = true, ERR_FIELDS(e));
 }
 
 /* Returns the fields that engine_copy() and engine_dump() both use. */
@@ -398,7 +400,7 @@ static void fail_watch(struct guest *g, int r)
 	struct err e = {0};
 
 	err_sys(&e, r, "cannot resume the job cleanly after a pause");
-	GUEST_STEP(g, FAILED, .text = e.text);
+	GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 }
 
 static void copy_memory(struct guest *g, const struct guest_event *ev)
@@ -424,7 +426,7 @@ static void copy_memory(struct guest *g, const struct guest_event *ev)
 	fd_close(d.store_fd);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot copy the job's memory");
-		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		GUEST_STEP(g, FAILED, .refused = true, ERR_FIELDS(e));
 	}
 }
 
@@ -632,16 +634,16 @@ static void pack_for_dump(struct guest *g)
 
 	if (job_spec_never_moves(g->copy.spec) &&
 	    lost_restrictions_check(g->copy.cgroup, g->copy.init, FREEZE_MS, &e) < 0) {
-		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		GUEST_STEP(g, FAILED, .refused = true, ERR_FIELDS(e));
 		return;
 	}
 	if (find_own_settings(g, &source.settings, &e) < 0 ||
 	    pack_state(g, &state, &d.state_len, &e) < 0) {
-		GUEST_STEP(g, FAILED, .text = e.text);
+		GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 		return;
 	}
 	if (own_terminals_take(&source.terminals, g->copy.cgroup, &e) < 0) {
-		GUEST_STEP(g, FAILED, .refused = true, .text = e.text);
+		GUEST_STEP(g, FAILED, .refused = true, ERR_FIELDS(e));
 		return;
 	}
 	d.settings = source.settings;
@@ -773,12 +775,13 @@ static void end_freeze(struct guest *g, int r)
 	calls_finish_freeze(&source.waits);
 	if (r < 0) {
 		err_sys(&e, r, "the job cannot be frozen");
-		GUEST_STEP(g, FAILED, .text = e.text);
+		GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 		return;
 	}
 	guest_job_read_state(g);
 	if (guest_job_has_ended(g))
-		GUEST_STEP(g, FAILED, .refused = true, .text = "the job has just ended");
+		GUEST_STEP(g, FAILED, .refused = true, .text = "the job has just ended",
+			   .cause = CAUSE_ENDED);
 	else
 		start_search(g, SEARCH_FROZEN, on_frozen_search);
 }
@@ -858,7 +861,7 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
 		err_sys(&e, r, "cannot start the dump");
-		GUEST_STEP(g, FAILED, .text = e.text);
+		GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 	} else if (FAIL_POINT("source/frozen") < 0) {
 		GUEST_STEP(g, FAILED, .text = "fail point");
 	}
@@ -976,7 +979,7 @@ static void send_failed(struct guest *g, const struct guest_event *ev)
 	if (ev->move)
 		send_move_failed(g, ev);
 	else
-		checkpoint_fail(g, ev->text);
+		checkpoint_fail(g, ev->cause, ev->text);
 }
 
 guest_action_fn *const guest_source_actions[GUEST_ACTIONS] = {

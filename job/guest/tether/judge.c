@@ -42,7 +42,6 @@
 #include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/watched_disks.h"
-#include "job/link/pull_text.h"
 
 #define DNS_PORT 53
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
@@ -339,8 +338,10 @@ static void judge_socket_call(struct trial *t)
 	if (t->socket->is_stand_in) {
 		judge_stand_in(t);
 	} else if (t->call->number == SYS_listen) {
-		if (!t->copy->spec->user_placed && *find_protocol(t, protocol))
-			pull(t, PULL_LISTENS);
+		if (!t->copy->spec->user_placed && *find_protocol(t, protocol)) {
+			pull(t, "listens for clients");
+			t->verdict->cause = PULL_LISTENS;
+		}
 	} else if (!read_address(t) || t->address_len <= sizeof(sa_family_t)) {
 		return;
 	} else if (t->address.any.sa_family == AF_INET || t->address.any.sa_family == AF_INET6) {

@@ -14,6 +14,7 @@
 #include "job/guest/carried/socket_request.h"
 #include "job/guest/inspector.h"
 #include "job/guest/tether/awaited_input.h"
+#include "job/link/pull_cause.h"
 
 #define PULL_TEXT_MAX 192
 
@@ -39,6 +40,7 @@ struct verdict {
 	bool dials_out;      /* a connect() to another machine */
 	bool must_wait;      /* a pull; the call cannot go on here even if the job stays */
 	struct service service;
+	enum pull_cause cause;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };
 

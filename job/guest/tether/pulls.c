@@ -5,10 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/mfs/ioctl.h"
 #include "common/mfs/job_marks.h"
 #include "job/guest/event_loop.h"
-#include "job/link/pull_text.h"
 
 #define ASK_SECONDS 0.5 /* between two requests for one reason */
 /* A verdict takes far longer than a datagram, so a job gets only this many in this time. */
@@ -23,17 +21,20 @@ bool pulls_were_asked(void)
 	return has_asked;
 }
 
-static void request(const struct pulls *p, const char *text, struct service *s)
+static void request(const struct pulls *p, const char *text, struct verdict *v)
 {
 	Mosix__Pull m = MOSIX__PULL__INIT;
+	struct service *s = &v->service;
 
 	if (!s->kind && !carried_allows_pull(p->carried, text))
 		return;
 	has_asked = true;
-	m.has_job = m.has_gen = true;
+	m.has_job = m.has_gen = m.has_cause = m.has_waits = true;
 	m.job = p->copy->job;
 	m.gen = p->copy->gen;
 	m.text = (char *)text;
+	m.cause = v->cause;
+	m.waits = v->must_wait && !v->fallback;
 	m.has_service = m.has_number = m.has_name = s->kind && s->name_len <= sizeof(s->name);
 	m.service = s->kind;
 	m.number = s->number;
@@ -43,18 +44,23 @@ static void request(const struct pulls *p, const char *text, struct service *s)
 
 void pulls_ask(const struct pulls *p, const char *why)
 {
-	request(p, why, &(struct service){0});
+	request(p, why, &(struct verdict){0});
+}
+
+void pulls_ask_for(const struct pulls *p, struct verdict *v)
+{
+	char text[PULL_TEXT_MAX + sizeof(PULL_WAITS_TEXT)];
+
+	snprintf(text, sizeof(text), "%s%s", v->text,
+		 v->must_wait && !v->fallback ? PULL_WAITS_TEXT : "");
+	request(p, text, v);
 }
 
 void pulls_ask_for_call(const struct pulls *p, struct verdict *v, ev_tstamp *asked_at)
 {
-	char text[PULL_TEXT_MAX + sizeof(PULL_WAITS)];
-
 	if (ev_now(event_loop) < *asked_at + ASK_SECONDS)
 		return;
-	snprintf(text, sizeof(text), "%s%s", v->text,
-		 v->must_wait && !v->fallback ? PULL_WAITS : "");
-	request(p, text, &v->service);
+	pulls_ask_for(p, v);
 	*asked_at = ev_now(event_loop);
 }
 
@@ -65,17 +71,17 @@ void pulls_ask_for_wish(struct pulls *p)
 	if (!wish || ev_now(event_loop) < p->wished_at + ASK_SECONDS)
 		return;
 	p->wished_at = ev_now(event_loop);
-	pulls_ask(p, wish);
+	request(p, wish, &(struct verdict){.must_wait = carried_needs_home(p->carried)});
 }
 
-void pulls_note_declined(struct pulls *p, const char *why)
+void pulls_note_declined(struct pulls *p, const Mosix__Pull *m)
 {
 	const char *wish = carried_find_wish(p->carried);
 
-	p->datagrams.stays |= !strcmp(why, MANY_DATAGRAMS);
-	if (wish && !strcmp(why, wish))
+	p->datagrams.stays |= m->cause == PULL_DATAGRAMS;
+	if (wish && !strcmp(m->text, wish))
 		carried_give_up(p->carried);
-	if (!strncmp(why, MFS_GATHER_TEXT, strlen(MFS_GATHER_TEXT)))
+	if (m->cause == PULL_MAPPED_FILE)
 		job_mark_set(p->copy->job, JOB_MARK_STAYS, NULL);
 }
 
@@ -96,6 +102,7 @@ bool pulls_limit_datagram(struct pulls *p, struct verdict *ret)
 	if (p->datagrams.stays)
 		*ret = (struct verdict){.kind = VERDICT_GO_ON};
 	else
-		*ret = (struct verdict){.kind = VERDICT_PULL, .text = MANY_DATAGRAMS};
+		*ret = (struct verdict){
+			.kind = VERDICT_PULL, .cause = PULL_DATAGRAMS, .text = MANY_DATAGRAMS};
 	return true;
 }

@@ -22,12 +22,13 @@ struct pulls {
 };
 
 void pulls_ask(const struct pulls *p, const char *why);
+void pulls_ask_for(const struct pulls *p, struct verdict *v);
 /* Asks for a held call, unless it has just done so at *@asked_at. */
 void pulls_ask_for_call(const struct pulls *p, struct verdict *v, ev_tstamp *asked_at);
 /* Likewise for carried_find_wish(). */
 void pulls_ask_for_wish(struct pulls *p);
-/* Takes the reason of a pull that home has declined. */
-void pulls_note_declined(struct pulls *p, const char *why);
+/* Takes a pull that home has declined. Its text, which home sends back, names the request. */
+void pulls_note_declined(struct pulls *p, const Mosix__Pull *m);
 /* True once this process has asked. */
 bool pulls_were_asked(void);
 

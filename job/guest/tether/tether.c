@@ -34,7 +34,6 @@
 #include "job/guest/tether/pulls.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
-#include "job/link/pull_text.h"
 
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
@@ -45,7 +44,9 @@
 #define SEARCH_FIRST_SECONDS 0.001
 #define SEARCH_LAST_SECONDS 0.5
 #define CALL_32BIT (-32) /* takes the place of a number that means something else here */
-#define SHARED_PIPE "it waits for a pipe that other processes read too"
+#define SHARED_PIPE                                                \
+	((struct verdict){VERDICT_PULL, .cause = PULL_SHARED_PIPE, \
+			  .text = "it waits for a pipe that other processes read too"})
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
 #define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
 #define LOOKS_AT_KEPT "it looks at an inherited descriptor through /dev/fd or /proc"
@@ -159,13 +160,19 @@ static void decline(struct tether *t, struct call *c)
 		(void)call_queue_answer(&t->queue, c, -ENOSYS, 0);
 	else if (c->what.number == SYS_mmap && mapping_may_write(&c->what))
 		refuse_mapping(t, c);
-	else if (!strcmp(c->verdict.text, SHARED_PIPE))
+	else if (c->verdict.cause == PULL_SHARED_PIPE)
 		judge_again(c);
 	else
 		let_go_on(t, c);
 }
 
 /* ------------------------------------------------------------------------------- judging */
+
+static void pull_with(const struct tether *t, struct verdict *v)
+{
+	if (t->is_relayed)
+		pulls_ask_for(&t->pulls, v);
+}
 
 static bool awaits_in_vain(const struct tether *t, const struct awaited_input *a)
 {
@@ -185,7 +192,7 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 	t->has_dialled_out |= c->verdict.dials_out;
 	c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
 	if (fetched == FETCHED_NEEDS_HOME)
-		c->verdict = (struct verdict){.kind = VERDICT_PULL, .text = SHARED_PIPE};
+		c->verdict = SHARED_PIPE;
 	/* A poll() without a wait must find the input that is there. */
 	if (fetched == FETCHED_FOR_POLL) {
 		c->verdict.kind = VERDICT_CALL;
@@ -238,7 +245,7 @@ static void fetch_sampled(struct tether *t, const struct awaited_input *a)
 					     : FETCHED_NOTHING;
 
 	if (fetched == FETCHED_NEEDS_HOME)
-		tether_pull(t, SHARED_PIPE);
+		pull_with(t, &SHARED_PIPE);
 	else if (awaits_in_vain(t, a))
 		tether_pull(t, SHARED_DESCRIPTOR);
 	t->search.repeat =
@@ -335,13 +342,13 @@ void tether_note_own_numbers(struct tether *t, int error)
 
 static void pull_for_numbers(struct tether *t, int error)
 {
-	char why[PULL_TEXT_MAX];
+	struct verdict v = {.must_wait = true};
 
-	snprintf(why, sizeof(why),
-		 "a process that cannot get home's file numbers (%s) calls stat()" PULL_WAITS,
+	snprintf(v.text, sizeof(v.text),
+		 "a process that cannot get home's file numbers (%s) calls stat()",
 		 stat_call_explain(error));
 	if (!job_copy_is_at_home(t->copy))
-		tether_pull(t, why);
+		pull_with(t, &v);
 	else if (!t->has_waited_for_numbers)
 		daemon_tell_user(t->daemon,
 				 "a process waits in stat() until it can get the device and inode "
@@ -424,8 +431,8 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 
 	if (!m->text)
 		return;
-	pulls_note_declined(&t->pulls, m->text);
-	t->input.stays |= !strcmp(m->text, SHARED_PIPE);
+	pulls_note_declined(&t->pulls, m);
+	t->input.stays |= m->cause == PULL_SHARED_PIPE;
 	DL_FOREACH_SAFE (t->queue.calls, c, next)
 		if (c->verdict.kind == VERDICT_PULL && !strcmp(c->verdict.text, m->text))
 			decline(t, c);

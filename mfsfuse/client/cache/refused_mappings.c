@@ -312,7 +312,7 @@ bool maps_send_jobs_home(struct inode *i, uint64_t asking_job)
 	bool has_sent = false;
 
 	inode_put(inode_place(i, name));
-	snprintf(why, sizeof(why), MFS_GATHER_TEXT "%.100s, which another program maps", name);
+	snprintf(why, sizeof(why), "it writes %.100s, which another program maps", name);
 	for (size_t n = 0; n < count; n++) {
 		if (jobs[n] == asking_job || !has_held_maps(i->peer, jobs[n]))
 			continue;

@@ -42,7 +42,7 @@ static void test_error_message(void **state)
 			  "(00.009)  12: Error (criu/files-reg.c:1790): Can't lookup mount=7 for "
 			  "fd=3 path=/srv/x.\n"
 			  "(00.010) Error (criu/cr-dump.c:2): Dumping FAILED.\n",
-			  "other", "criu could not save the job", &e);
+			  "other", "criu could not save the job", false, &e);
 	assert_string_equal(e.text,
 			    "criu could not save the job: a file is open on a mount that is not "
 			    "the job's: close it (criu: Can't lookup mount=7 for fd=3 "
@@ -53,12 +53,19 @@ static void test_error_message_without_log(void **state)
 {
 	struct err e;
 
-	criu_log_to_error(NULL, "some\nreason", "It failed", &e);
+	criu_log_to_error(NULL, "some\nreason", "It failed", false, &e);
 	assert_string_equal(e.text, "It failed (criu: somereason).");
-	criu_log_to_error("", "rlimit: Can't setup RLIMIT_NOFILE", "It failed", &e);
+	criu_log_to_error("", "rlimit: Can't setup RLIMIT_NOFILE", "It failed", false, &e);
 	assert_string_equal(e.text, "It failed and gave no reason.");
-	criu_log_to_error("no error here", NULL, "It failed", &e);
+	criu_log_to_error("no error here", NULL, "It failed", false, &e);
 	assert_string_equal(e.text, "It failed and gave no reason.");
+	criu_log_to_error(NULL, "x has bad size", "It failed", true, &e);
+	assert_non_null(strstr(e.text, "put the former version back"));
+	criu_log_to_error(NULL, "Can't open x: Permission denied", "It failed", true, &e);
+	assert_int_equal(e.cause, CAUSE_DENIED);
+	assert_int_equal(
+		criu_log_to_error(NULL, "Unaccessible path opened 8:11, need 8:12", "", false, &e),
+		12);
 }
 
 static void test_error_message_from_hostile_log(void **state)
@@ -69,7 +76,7 @@ static void test_error_message_from_hostile_log(void **state)
 	memset(log, 'x', sizeof(log) - 1);
 	log[sizeof(log) - 1] = '\0';
 	memcpy(log, "Error (a): \x1b[31m", 16);
-	criu_log_to_error(log, NULL, "It failed", &e);
+	criu_log_to_error(log, NULL, "It failed", false, &e);
 	assert_null(strchr(e.text, '\x1b'));
 	assert_true(strlen(e.text) < ERR_MAX);
 }

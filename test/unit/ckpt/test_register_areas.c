@@ -167,7 +167,7 @@ static void assert_verdict(pid_t pid, const char *reason)
 	const int r = adapt(pid, false, &e);
 
 	end(pid);
-	if (reason ? r != -ENOTSUP || !strstr(e.text, reason) || !strstr(e.text, CPU_OWN_KIND) : r)
+	if (reason ? r != -ENOTSUP || !strstr(e.text, reason) || e.cause != CAUSE_REGISTERS : r)
 		fail_msg("wanted \"%s\", got %d: %s", reason ? reason : "", r, e.text);
 }
 

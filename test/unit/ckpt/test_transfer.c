@@ -169,7 +169,7 @@ static void test_grows_while_sent(void **state)
 
 static void test_refusal(void **state)
 {
-	struct err why = {.text = "no room here"}, e;
+	struct err why = {.text = "no room here", .cause = CAUSE_NO_MEMORY}, e;
 	struct pair p = make_pair(1u << 30);
 	int sent;
 
@@ -177,6 +177,7 @@ static void test_refusal(void **state)
 	assert_int_equal(xfer_write_end(p.b, &why, 1000), 0);
 	assert_int_equal(xfer_sender_answer(p.tx, &e), -EREMOTEIO);
 	assert_string_equal(e.text, "no room here");
+	assert_int_equal(e.cause, CAUSE_NO_MEMORY);
 	drop_pair(&p);
 }
 
@@ -365,7 +366,7 @@ static void a_cut(struct pair *p)
 
 static void test_hostile(void **state)
 {
-	static void (*const bad[])(struct pair *p) = {
+	static void (*const bad[])(struct pair * p) = {
 		second_state, second_extra,        same_name,      bad_name,
 		nul_name,     skipped_id,          data_after_end, data_of_none,
 		end_of_none,  done_with_open_file, after_done,     an_answer};

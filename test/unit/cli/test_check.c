@@ -260,6 +260,13 @@ static void remedy_for_criu_fits_the_distribution(void **state)
 		assert_only_finding("criu", false, "to or from n2");
 		assert_non_null(strstr(f.list[0].remedy, cases[i][1]));
 	}
+	set_system(1, cases[1][0]);
+	nodes[1].criu_cause = CAUSE_UNTESTED_CRIU;
+	assert_only_finding("criu", false, "to or from n2");
+	assert_null(strstr(f.list[0].remedy, cases[1][1]));
+	nodes[1].criu_cause = CAUSE_KERNEL;
+	assert_only_finding("criu", false, "to or from n2");
+	assert_non_null(strstr(f.list[0].remedy, "versions.md"));
 }
 
 /* The other nodes are too old to describe their systems. */

@@ -223,6 +223,26 @@ static void test_every_row(void **state)
 	assert_every_row(HANDOVER_DESTINATION);
 }
 
+static enum cause cause_after(const char *what, enum cause given)
+{
+	struct handover_event ev = event(what);
+	struct handover_actions acts;
+
+	ev.cause = given;
+	assert_int_equal(handover_step(&m, &ev, &acts), 0);
+	assert_true(acts.count > 0);
+	return acts.list[0].cause;
+}
+
+static void test_causes(void **state)
+{
+	handover_destination_init(&m, HOME, &ref, HANDOVER_COPY_RESTORING);
+	assert_int_equal(cause_after("prepare", CAUSE_OTHER), CAUSE_TOO_SOON);
+	handover_destination_init(&m, HOME, &ref, HANDOVER_COPY_ABSENT);
+	(void)cause_after("prepare", CAUSE_OTHER);
+	assert_int_equal(cause_after("guest failed", CAUSE_NO_ROOM), CAUSE_NO_ROOM);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -234,6 +254,7 @@ int main(void)
 		cmocka_unit_test(test_destination_unknown),
 		cmocka_unit_test(test_fencing),
 		cmocka_unit_test(test_listed_as),
+		cmocka_unit_test(test_causes),
 		cmocka_unit_test(test_every_row),
 	};
 
