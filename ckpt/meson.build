@@ -32,7 +32,6 @@ lib_ckpt = static_library('ckpt',
   'process/cpu_features.c',
   'process/elf_symbol.c',
   'process/file_reader.c',
-  'process/file_user.c',
   'process/inject.c',
   'process/interrupted_calls.c',
   'process/job_tree.c',
@@ -237,7 +236,7 @@ executable('mosix-verify', 'verify/main.c', 'verify/named_files.c', 'verify/reco
 
 # Preloaded into criu for a dump and for a restore, and into tar. They are built without
 # sanitizers, because those programs lack their runtime.
-as_user = ['preload/briefed.c', 'preload/identity.c', 'process/file_user.c']
+as_user = ['preload/briefed.c', 'preload/identity.c', '../common/rights/file_user.c']
 paths = ['preload/path_calls.c', 'preload/user_paths.c', 'preload/file_owner.c',
          'preload/hide_mounts.c', 'preload/graft.c', 'preload/edited_copy.c',
          'preload/worker_files.c', '../common/rights/namespace_owner.c', '../common/fd.c']

@@ -10,6 +10,7 @@ dep_nl = dependency('libnl-3.0').as_system()
 lib_common = static_library('common',
   'rights/call_filter.c',
   'rights/confine.c',
+  'rights/file_user.c',
   'rights/namespace_owner.c',
   'system/cgroup.c',
   'system/child.c',

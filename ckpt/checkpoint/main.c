@@ -17,11 +17,11 @@
 #include "ckpt/checkpoint/holder.h"
 #include "ckpt/checkpoint/parked_image.h"
 #include "ckpt/checkpoint/store.h"
-#include "ckpt/process/file_user.h"
 #include "ckpt/transfer/transfer.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
 #include "common/rights/confine.h"
+#include "common/rights/file_user.h"
 #include "common/version.h"
 
 #define SEND_ERROR_MS 1000

@@ -7,9 +7,9 @@
 #define MOSIX_CKPT_CRIU_BRIEFING_H
 
 #include "ckpt/preload/briefing_file.h"
-#include "ckpt/process/file_user.h"
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
+#include "common/rights/file_user.h"
 
 struct briefing;
 

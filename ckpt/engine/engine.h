@@ -34,13 +34,13 @@
 #include <sys/types.h>
 
 #include "ckpt/files/stat_shim.h"
-#include "ckpt/process/file_user.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/job_mount.h"
 #include "ckpt/process/own_settings.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/protocol.h"
 #include "common/err.h"
+#include "common/rights/file_user.h"
 #include "common/step_times.h"
 
 struct Mosix__Scheduling;

@@ -23,7 +23,7 @@
 #include <sys/types.h>
 
 #include "ckpt/files/mount_rules.h"
-#include "ckpt/process/file_user.h"
+#include "common/rights/file_user.h"
 #include "common/system/mountinfo.h"
 
 enum later_mounts_difference {

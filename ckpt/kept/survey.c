@@ -11,13 +11,13 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "ckpt/process/file_user.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/file_birth.h"
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
 #include "common/net/message.h"
+#include "common/rights/file_user.h"
 #include "common/rights/reserved_ids.h"
 #include "common/system/proc.h"
 

@@ -9,11 +9,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "ckpt/process/file_user.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/number.h"
+#include "common/rights/file_user.h"
 #include "common/system/child.h"
 #include "common/system/sock_diag.h"
 

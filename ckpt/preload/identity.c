@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "ckpt/process/file_user.h"
+#include "common/rights/file_user.h"
 
 static bool keeps_user, is_effective;
 

@@ -6,7 +6,7 @@
 #ifndef MOSIX_CKPT_PROCESS_FILE_READER_H
 #define MOSIX_CKPT_PROCESS_FILE_READER_H
 
-#include "ckpt/process/file_user.h"
+#include "common/rights/file_user.h"
 
 /*
  * Like file_user_become(), but this node's kernel still lets the thread read and search everything.

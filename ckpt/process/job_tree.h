@@ -8,8 +8,8 @@
 
 #include <stddef.h>
 
-#include "ckpt/process/file_user.h"
 #include "ckpt/worker.pb-c.h"
+#include "common/rights/file_user.h"
 #include "common/system/mountinfo.h"
 
 struct job_tree {

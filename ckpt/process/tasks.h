@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "ckpt/process/file_user.h"
+#include "common/rights/file_user.h"
 
 /*
  * Lists the processes in a cgroup. Returns their number, or a negative errno. The caller frees

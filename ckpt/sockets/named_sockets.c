@@ -24,11 +24,11 @@
 #include <linux/sockios.h>
 
 #include "ckpt/criu/leftover_files.h"
-#include "ckpt/process/file_user.h"
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/rights/file_user.h"
 
 /* Opens the file that a socket is bound to, with O_PATH. (linux/un.h conflicts with sys/un.h.) */
 #define SIOCUNIXFILE (SIOCPROTOPRIVATE + 0)

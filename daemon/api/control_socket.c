@@ -14,7 +14,6 @@
 #include <utlist.h>
 
 #include "ckpt/process/family_helpers.h"
-#include "ckpt/process/file_user.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
@@ -23,6 +22,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/protocol.h"
+#include "common/rights/file_user.h"
 #include "common/system/proc.h"
 #include "daemon/api/requests.h"
 #include "daemon/base/admission.h"

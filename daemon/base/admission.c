@@ -10,12 +10,12 @@
 #include <sys/stat.h>
 #include <uthash.h>
 
-#include "ckpt/process/file_user.h"
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/hash.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/rights/file_user.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"

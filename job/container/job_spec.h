@@ -7,8 +7,8 @@
 #ifndef MOSIX_JOB_CONTAINER_JOB_SPEC_H
 #define MOSIX_JOB_CONTAINER_JOB_SPEC_H
 
-#include "ckpt/process/file_user.h"
 #include "common/err.h"
+#include "common/rights/file_user.h"
 #include "common/rights/namespace_owner.h"
 #include "job/container/stdio_ends.h"
 #include "job/init/init.h"

@@ -15,10 +15,10 @@
 #include <unistd.h>
 #include <linux/openat2.h>
 
-#include "ckpt/process/file_user.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/message.h"
+#include "common/rights/file_user.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
 #include "common/system/scheduling.h"

@@ -11,11 +11,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "ckpt/process/file_user.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/rights/file_user.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
 

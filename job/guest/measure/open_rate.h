@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "ckpt/process/file_user.h"
+#include "common/rights/file_user.h"
 
 /*
  * Watches the mounts of process @init for a second. Counts only first opens of files, per second,

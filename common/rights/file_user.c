@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Switches the credentials for file access; see file_user.h. */
-#include "ckpt/process/file_user.h"
+#include "common/rights/file_user.h"
 
 #include <errno.h>
 #include <fcntl.h>

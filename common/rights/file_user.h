@@ -3,8 +3,8 @@
  * Makes one thread of a root process access files as a job's user. In an agent
  * (common/rights/confine.h), "root" means only the capabilities that it has kept.
  */
-#ifndef MOSIX_CKPT_PROCESS_FILE_USER_H
-#define MOSIX_CKPT_PROCESS_FILE_USER_H
+#ifndef MOSIX_COMMON_RIGHTS_FILE_USER_H
+#define MOSIX_COMMON_RIGHTS_FILE_USER_H
 
 #include <stddef.h>
 #include <sys/types.h>
