@@ -184,7 +184,7 @@ struct dial *dial_free(struct dial *dl)
 	fd_close(dl->fd);
 	dl->node->dial = NULL;
 	if (dl->peer && dl->peer != dl->node->peer)
-		peer_drop(dl->peer, NOT_WANTED);
+		peer_drop_vaguely(dl->peer, "no longer wanted");
 	free(dl);
 	return NULL;
 }

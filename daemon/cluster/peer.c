@@ -42,7 +42,6 @@
 #define SILENT_SECONDS 5
 #define QUEUE_MAX (64u << 20)
 #define SILENT "silent for 5 s"
-#define CLOSED "it closed the connection"
 
 struct peer {
 	struct mosixd *d;
@@ -79,14 +78,8 @@ static const char *peer_title(const struct peer *p)
 	return n ? node_title(p->d, n->number) : "a stranger";
 }
 
-/* Returns true if @why is too vague to replace the problem that an earlier attempt found. */
-static bool is_vague_reason(const char *why)
-{
-	return !strcmp(why, CLOSED) || !strcmp(why, NOT_WANTED);
-}
-
 /* Ends the link and frees @p. Logs @why and tells the other parts if the link was up. */
-void peer_drop(struct peer *p, const char *why)
+static void drop(struct peer *p, const char *why, bool is_vague)
 {
 	struct node *n = p->node;
 	bool up = p->up;
@@ -99,7 +92,7 @@ void peer_drop(struct peer *p, const char *why)
 	else if (n && !p->d->stopping && (up || strcmp(n->link_problem, why) != 0))
 		log_warn("Link to %s (%s): %s", node_title(p->d, n->number), inet_ntoa(p->addr),
 			 why);
-	if (n && !n->peer && (up || !is_vague_reason(why) || !n->link_problem[0]))
+	if (n && !n->peer && (up || !is_vague || !n->link_problem[0]))
 		node_set_problem(n, "%s", why);
 	if (p->dialled)
 		dial_lost(n->dial, p, up);
@@ -107,6 +100,16 @@ void peer_drop(struct peer *p, const char *why)
 	peer_free(p);
 	if (up)
 		link_went_down(n);
+}
+
+void peer_drop(struct peer *p, const char *why)
+{
+	drop(p, why, false);
+}
+
+void peer_drop_vaguely(struct peer *p, const char *why)
+{
+	drop(p, why, true);
 }
 
 /*
@@ -385,7 +388,7 @@ static void peer_on_closed(struct conn *c, int error)
 	if (error == -EACCES)
 		peer_refuse(p, NODE_OTHER_KEY);
 	else if (error == -EPIPE)
-		peer_drop(p, CLOSED);
+		peer_drop_vaguely(p, "it closed the connection");
 	else if (error == -ETIMEDOUT) /* TCP timed out before peer_on_tick() did */
 		peer_drop(p, SILENT);
 	else

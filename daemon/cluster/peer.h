@@ -24,8 +24,8 @@ void peer_accept(struct mosixd *d, int fd, struct in_addr from);
  */
 struct peer *peer_dialled(struct node *n, int fd);
 void peer_drop(struct peer *p, const char *why);
-/* The @why for dropping a link that has no fault. */
-#define NOT_WANTED "no longer wanted"
+/* Likewise, but @why does not replace the problem that an earlier attempt has found. */
+void peer_drop_vaguely(struct peer *p, const char *why);
 struct conn *peer_conn(struct peer *p);
 const struct peer_clocks *peer_clocks(const struct peer *p);
 /* Returns true from a missed Ping until both directions work again. */
