@@ -8,13 +8,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <unistd.h>
 
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/process/file_reader.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/rights/file_user.h"
 #include "common/system/proc.h"
 
 struct question {
@@ -62,7 +62,7 @@ static bool is_open_for_reading(const char *link)
 const char *user_rights_lacking(pid_t pid, const char *link, const char *name,
 				const struct statx *st)
 {
-	const uid_t user = (uid_t)setfsuid((uid_t)-1);
+	const uid_t user = file_user_uid();
 	const bool is_foreign = st->stx_uid != user;
 	const bool is_unlinked = *name == '/' && name[proc_name_length(name)];
 	_cleanup_fd_ int file = -1;

@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -19,18 +18,14 @@
 #include "common/files/identity.h"
 #include "common/files/system_trees.h"
 #include "common/pack.h"
+#include "common/rights/file_user.h"
 
 #define REPLACED "%.300s was replaced by another file after the checkpoint"
 #define CHANGED "%.300s has changed since the checkpoint"
 
-static uid_t user(void)
-{
-	return (uid_t)setfsuid((uid_t)-1);
-}
-
 bool kept_is_trusted_owner(const Kept__File *f, uid_t owner)
 {
-	return owner == f->uid || owner == user() || owner == 0;
+	return owner == f->uid || owner == file_user_uid() || owner == 0;
 }
 
 int kept_pulse(const struct kept_restore *restore)
@@ -67,7 +62,7 @@ static bool is_original(const Kept__File *f, int found, const struct stat *st)
 
 	if (file_inode(st->st_ino) == f->inode && (!birth || birth == f->birth_ns))
 		return kept_is_trusted_owner(f, st->st_uid);
-	return st->st_uid == user() &&
+	return st->st_uid == file_user_uid() &&
 	       getxattr(fd_link(found).s, KEPT_ORIGIN, inode, sizeof(inode)) == sizeof(inode) &&
 	       le_get64(inode) == f->inode;
 }
@@ -270,7 +265,7 @@ static int check_creation(const struct kept_restore *restore, const Kept__File *
 
 	if (S_ISREG(f->mode) && !f->has_sums && !kept_find_other_name(restore->list, f))
 		return err_set(why, -ENODATA, "the checkpoint does not hold it (see --keep-files)");
-	if (user() && f->uid != user())
+	if (file_user_uid() && f->uid != file_user_uid())
 		return err_set(why, -EPERM, "it belongs to user %u", f->uid);
 	if (check_journal(restore, f, why) < 0)
 		return -ESTALE;
@@ -282,7 +277,7 @@ static int check_creation(const struct kept_restore *restore, const Kept__File *
 			return err_set(why, -EPERM,
 				       "%s is now a link, a file or another user's directory",
 				       dir->path);
-		if (dir->state == KEPT_GONE && user() && dir->uid != user())
+		if (dir->state == KEPT_GONE && file_user_uid() && dir->uid != file_user_uid())
 			return err_set(why, -EPERM, "the directory %s of user %u is missing",
 				       dir->path, dir->uid);
 		if (dir->state == KEPT_SAME && !nearest)

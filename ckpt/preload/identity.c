@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -48,7 +47,7 @@ static int change_ids(int (*change)(const struct file_user *user), const struct 
 /* Asks the kernel for the present IDs, because criu changes them too. */
 static int set_ids(const struct file_user *user)
 {
-	if ((uid_t)setfsuid((uid_t)-1) == user->uid && (gid_t)setfsgid((gid_t)-1) == user->gid)
+	if (file_user_uid() == user->uid && file_user_gid() == user->gid)
 		return 0;
 	return change_ids(file_user_become, user);
 }

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
-#include <sys/fsuid.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -36,7 +35,7 @@ int file_user_become(const struct file_user *user)
 	setfsgid(user->gid);
 	setfsuid(user->uid);
 	/* These report no errors; only a second call shows whether the first one worked. */
-	if ((uid_t)setfsuid((uid_t)-1) != user->uid || (gid_t)setfsgid((gid_t)-1) != user->gid)
+	if (file_user_uid() != user->uid || file_user_gid() != user->gid)
 		return -EPERM;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #define MOSIX_COMMON_RIGHTS_FILE_USER_H
 
 #include <stddef.h>
+#include <sys/fsuid.h>
 #include <sys/types.h>
 
 #include "common/rights/capabilities.h"
@@ -17,6 +18,17 @@ struct file_user {
 	const gid_t *groups;
 	size_t group_count;
 };
+
+/* The IDs with which this thread accesses files now. */
+static inline uid_t file_user_uid(void)
+{
+	return (uid_t)setfsuid((uid_t)-1);
+}
+
+static inline gid_t file_user_gid(void)
+{
+	return (gid_t)setfsgid((gid_t)-1);
+}
 
 /* Both return 0 or a negative errno. Call the second even if the first has failed. */
 int file_user_become(const struct file_user *user);

@@ -13,13 +13,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <sys/fsuid.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <linux/capability.h>
 
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/rights/file_user.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/wire/hash_table.h"
 
@@ -78,12 +78,10 @@ int credentials_thread_init(void)
 {
 	int r = set_effective(caps_full, false);
 
+	if (r == 0)
+		r = file_user_become_root();
 	if (r < 0)
 		return r;
-	if (syscall(SYS_setgroups, 0, NULL) < 0)
-		return -errno;
-	setfsgid(0);
-	setfsuid(0);
 	me.lowered = false;
 	me.serial = 0;
 	return unshare(CLONE_FS) < 0 ? -errno : 0;
@@ -292,15 +290,10 @@ static gid_t choose_gid(const struct user *u, gid_t wanted)
 
 static int switch_to_user(const struct user *u, gid_t gid)
 {
+	const struct file_user user = {u->uid, gid, u->groups, (size_t)u->group_count};
+
 	credentials_raise();
-	/* glibc's setgroups() would change every thread of the process. */
-	if (syscall(SYS_setgroups, u->group_count, u->groups) < 0)
-		return -EPERM;
-	setfsgid(gid);
-	setfsuid(u->uid);
-	if ((uid_t)setfsuid((uid_t)-1) != u->uid || (gid_t)setfsgid((gid_t)-1) != gid)
-		return -EPERM;
-	return 0;
+	return file_user_become(&user) < 0 ? -EPERM : 0;
 }
 
 /* Gives the thread the user's IDs and groups, unless it has them already. */

@@ -4,7 +4,6 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
-#include <sys/fsuid.h>
 #include <sys/param.h>
 #include <utlist.h>
 
@@ -12,6 +11,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/rights/file_user.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/fds.h"
@@ -140,8 +140,8 @@ static bool add_object(struct polled_fs *fs, struct object *o, const struct poll
 		.o = o,
 		.fs = fs,
 		.version = *version,
-		.uid = (uid_t)setfsuid((uid_t)-1),
-		.gid = (gid_t)setfsgid((gid_t)-1),
+		.uid = file_user_uid(),
+		.gid = file_user_gid(),
 		.granted_ms = clock_ms(),
 		.confirmed_round = last_round,
 	};

@@ -5,13 +5,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <sys/fsuid.h>
 #include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/rights/file_user.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/closer.h"
 #include "mfsfuse/server/base/fds.h"
@@ -169,7 +169,7 @@ static bool pin_make_room(struct session *s)
 /* Finds or adds the user for whom this thread acts. */
 static struct pin_user *get_user(struct session *s)
 {
-	const uid_t uid = (uid_t)setfsuid((uid_t)-1);
+	const uid_t uid = file_user_uid();
 	struct pin_user *u;
 
 	LL_SEARCH_SCALAR(s->pin_users, u, uid, uid);
