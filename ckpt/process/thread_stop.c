@@ -9,11 +9,17 @@
 #include <stdlib.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
+#include <time.h>
 
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/fail_point.h"
 #include "common/system/cgroup.h"
+
+int thread_seize(pid_t tid, long options)
+{
+	return ptrace(PTRACE_SEIZE, tid, NULL, options) < 0 ? -errno : 0;
+}
 
 /*
  * Must not wait for an exit: the kernel reports that of a main thread only after the caller has
@@ -30,6 +36,26 @@ int thread_wait(pid_t tid)
 		return -ESRCH;
 	}
 	return si.si_status;
+}
+
+int thread_wait_within(pid_t tid, int seconds)
+{
+	const struct timespec limit = {.tv_sec = seconds};
+	sigset_t child;
+
+	sigemptyset(&child);
+	sigaddset(&child, SIGCHLD);
+	for (;;) {
+		int status;
+		const pid_t found = waitpid(tid, &status, WNOHANG | __WALL);
+
+		if (found < 0 || (found > 0 && !WIFSTOPPED(status)))
+			return -ESRCH;
+		if (found > 0)
+			return status >> 8;
+		if (sigtimedwait(&child, NULL, &limit) < 0 && errno == EAGAIN)
+			return -ETIMEDOUT;
+	}
 }
 
 int thread_interrupt(pid_t tid, int signal)
@@ -57,8 +83,9 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 	*t = (struct thread_stop){tid};
 	if (tasks_has_vfork_child(tid))
 		return -EBUSY;
-	if (ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
-		return -errno;
+	r = thread_seize(tid, 0);
+	if (r < 0)
+		return r;
 	r = thread_interrupt(tid, 0);
 	if (r < 0)
 		ptrace(PTRACE_DETACH, tid, NULL, NULL);
@@ -68,6 +95,24 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 int thread_release(const struct thread_stop *t)
 {
 	return ptrace(PTRACE_DETACH, t->tid, NULL, NULL) < 0 && errno != ESRCH ? -errno : 0;
+}
+
+void thread_run_to_exec(pid_t pid)
+{
+	int status;
+
+	if (thread_seize(pid, PTRACE_O_TRACEEXEC) < 0)
+		return;
+	while (waitpid(pid, &status, __WALL) == pid && WIFSTOPPED(status)) {
+		const int event = status >> 16;
+
+		if (event == PTRACE_EVENT_EXEC) {
+			ptrace(PTRACE_DETACH, pid, NULL, NULL);
+			return;
+		}
+		/* Without an event, a signal has arrived for the child. */
+		ptrace(PTRACE_CONT, pid, NULL, event ? 0L : (long)WSTOPSIG(status));
+	}
 }
 
 int thread_stops_add(struct thread_stops *s, pid_t tid)

@@ -27,11 +27,15 @@ struct thread_stop {
  * its child is frozen or stopped.
  */
 int thread_stop(struct thread_stop *t, pid_t tid);
+/* Only begins to trace it, with the ptrace(2) @options. Returns 0 or a negative errno. */
+int thread_seize(pid_t tid, long options);
 /*
  * Waits for the next stop of a traced thread. Returns its signal, with any ptrace event in the next
  * eight bits, or -ESRCH if the thread has died.
  */
 int thread_wait(pid_t tid);
+/* Likewise, but returns -ETIMEDOUT if it does not stop. The caller must have blocked SIGCHLD. */
+int thread_wait_within(pid_t tid, int seconds);
 /*
  * Interrupts a seized thread, which runs or has stopped for @signal, and waits until it has stopped
  * for the interrupt. It takes that signal and any that stops it first; a detach would discard them.
@@ -39,6 +43,9 @@ int thread_wait(pid_t tid);
 int thread_interrupt(pid_t tid, int signal);
 /* Detaches from the thread. Returns 0 or a negative errno. */
 int thread_release(const struct thread_stop *t);
+
+/* Lets a process that a signal has stopped run until it executes a program, and waits for that. */
+void thread_run_to_exec(pid_t pid);
 
 /* A set of stopped threads. */
 struct thread_stops {

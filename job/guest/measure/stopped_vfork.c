@@ -7,11 +7,10 @@
 #include "job/guest/measure/stopped_vfork.h"
 
 #include <stdlib.h>
-#include <sys/ptrace.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
 #include "ckpt/process/tasks.h"
+#include "ckpt/process/thread_stop.h"
 #include "common/cleanup.h"
 #include "common/system/proc.h"
 
@@ -49,24 +48,6 @@ bool stopped_vfork_exists(const char *cgroup)
 	return false;
 }
 
-static void continue_until_exec(pid_t pid)
-{
-	int status;
-
-	if (ptrace(PTRACE_SEIZE, pid, NULL, (long)PTRACE_O_TRACEEXEC) < 0)
-		return;
-	while (waitpid(pid, &status, __WALL) == pid && WIFSTOPPED(status)) {
-		const int event = status >> 16;
-
-		if (event == PTRACE_EVENT_EXEC) {
-			ptrace(PTRACE_DETACH, pid, NULL, NULL);
-			return;
-		}
-		/* Without an event, a signal has arrived for the child. */
-		ptrace(PTRACE_CONT, pid, NULL, event ? 0L : (long)WSTOPSIG(status));
-	}
-}
-
 int stopped_vfork_finish(const char *cgroup)
 {
 	_cleanup_free_ pid_t *pids = NULL;
@@ -74,6 +55,6 @@ int stopped_vfork_finish(const char *cgroup)
 
 	for (int i = 0; i < n; i++)
 		if (is_stopped_in_vfork(pids[i]))
-			continue_until_exec(pids[i]);
+			thread_run_to_exec(pids[i]);
 	return n < 0 ? n : 0;
 }

@@ -26,6 +26,7 @@
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/tether_mark.h"
+#include "ckpt/process/thread_stop.h"
 #include "common/array.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -190,7 +191,7 @@ static int halt_thread(void *halt, pid_t pid, pid_t tid)
 
 	if (tid == pid)
 		return 0;
-	if (!is_idle(tid) || ptrace(PTRACE_SEIZE, tid, NULL, NULL) < 0)
+	if (!is_idle(tid) || thread_seize(tid, 0) < 0)
 		return -EBUSY;
 	h->caller->outcome->is_spent = true;
 	if (ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0)

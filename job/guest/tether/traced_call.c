@@ -13,8 +13,6 @@
 #include <sys/param.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 #include <linux/seccomp.h>
 
@@ -62,28 +60,8 @@ void traced_call_restart(const struct traced_call *c)
 		(void)traced_call_end_wait(c, -TETHER_RESTART, 0);
 }
 
-/* Like thread_wait(), but returns -ETIMEDOUT if the thread does not stop. */
-static int await_stop(pid_t tid)
-{
-	const struct timespec limit = {.tv_sec = STOP_SECONDS};
-	sigset_t child;
-
-	sigemptyset(&child);
-	sigaddset(&child, SIGCHLD);
-	for (;;) {
-		int status;
-		const pid_t found = waitpid(tid, &status, WNOHANG | __WALL);
-
-		if (found < 0 || (found > 0 && !WIFSTOPPED(status)))
-			return -ESRCH;
-		if (found > 0)
-			return status >> 8;
-		if (sigtimedwait(&child, NULL, &limit) < 0 && errno == EAGAIN)
-			return -ETIMEDOUT;
-	}
-}
-
-/* Lets the thread go after await_stop() has returned @stop, with the signal if that is one. */
+/* Lets the thread go after thread_wait_within() has returned @stop, with the signal if that is one.
+ */
 static void release(struct traced_call *c, int stop)
 {
 	const long signal = stop > 0 && stop < NSIG ? stop : 0;
@@ -122,7 +100,7 @@ static bool is_traced_briefly(struct traced_call *c, pid_t init)
 	if (tracer < 0)
 		return true;
 	if (!tracer) { /* it has just left, unless this node forbids all tracing */
-		c->is_spent = ptrace(PTRACE_SEIZE, c->shims.pid, NULL, NULL) == 0;
+		c->is_spent = thread_seize(c->shims.pid, 0) == 0;
 		return c->is_spent;
 	}
 	return proc_read(tracer, "comm", &name) < 0 ||
@@ -136,12 +114,12 @@ int traced_call_stop(struct traced_call *c, pid_t init)
 	bool is_in_call;
 	int stop;
 
-	if (ptrace(PTRACE_SEIZE, tid, NULL, PTRACE_O_TRACESYSGOOD) < 0)
+	if (thread_seize(tid, PTRACE_O_TRACESYSGOOD) < 0)
 		return is_traced_briefly(c, init) ? -EAGAIN : -EPERM;
 	is_in_call = ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) == 0 &&
 		     traced_call_end_wait(c, -TETHER_RESTART, 0);
 	/* Otherwise it may wait in its next call, which only the guest could end. */
-	stop = is_in_call ? await_stop(tid) : -ESRCH;
+	stop = is_in_call ? thread_wait_within(tid, STOP_SECONDS) : -ESRCH;
 	if (stop == INTERRUPT_STOP && thread_get_regs(tid, &c->regs) == 0)
 		return 0;
 	release(c, stop);
@@ -152,7 +130,9 @@ int traced_call_stop(struct traced_call *c, pid_t init)
 static bool enter_call(struct traced_call *c, struct user_regs_struct *ret)
 {
 	const pid_t tid = c->shims.pid;
-	const int stop = ptrace(PTRACE_SYSCALL, tid, NULL, NULL) < 0 ? -ESRCH : await_stop(tid);
+	const int stop = ptrace(PTRACE_SYSCALL, tid, NULL, NULL) < 0
+				 ? -ESRCH
+				 : thread_wait_within(tid, STOP_SECONDS);
 
 	if (stop == CALL_STOP && thread_get_regs(tid, ret) == 0 && ret->rip == c->regs.rip &&
 	    ret->orig_rax == c->regs.orig_rax)
