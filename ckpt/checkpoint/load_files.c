@@ -144,7 +144,7 @@ static void turn_remarks_into_warnings(Kept__List *list)
 		if (!remark)
 			continue;
 		if (f->action != KEPT_COPY || !kept_is_program(f))
-			kept_list_warn(list, "%s", remark);
+			kept_list_tell(list, f->action != KEPT_COPY, "%s", remark);
 		else if (of_program)
 			has_more = true;
 		else

@@ -14,7 +14,6 @@
 #include <xxhash.h>
 #include <linux/openat2.h>
 
-#include "ckpt/kept/wording.h"
 #include "ckpt/process/far_semaphore.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -162,18 +161,15 @@ int kept_list_add(Kept__List *list, const char *path, unsigned int uses, Kept__F
 	return 0;
 }
 
-void kept_list_warn(Kept__List *list, const char *fmt, ...)
+void kept_list_tell(Kept__List *list, bool is_grave, const char *fmt, ...)
 {
+	const size_t max = is_grave ? 2 * WARNINGS_MAX : WARNINGS_MAX;
 	char text[ERR_MAX], *copy;
-	size_t max;
 	va_list ap;
 
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	/* Harmless lines must not crowd out those about a mismatch, or the account. */
-	max = strstr(text, KEPT_MISMATCH) || strstr(text, KEPT_PUTS_BACK) ? 2 * WARNINGS_MAX
-									  : WARNINGS_MAX;
 	if (list->n_warnings > max)
 		return;
 	if (list->n_warnings == max)

@@ -63,8 +63,13 @@ Kept__File *kept_list_find(const Kept__List *list, const char *path);
 Kept__File *kept_list_parent(const Kept__List *list, const Kept__File *f);
 /* Takes room for @bytes of text in an entry. Returns 0 or -E2BIG. */
 int kept_list_reserve(Kept__List *list, size_t bytes);
-/* Adds a line for the user's standard error. Of a flood, only the first lines stay. */
-void kept_list_warn(Kept__List *list, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/*
+ * Adds a line for the user's standard error. Of a flood, only the first lines stay, but harmless
+ * ones do not crowd out a grave one: a mismatch, or what the restore puts back.
+ */
+void kept_list_tell(Kept__List *list, bool is_grave, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+#define kept_list_warn(list, ...) kept_list_tell(list, false, __VA_ARGS__)
 
 /* True if the checkpoint holds the bytes of @f. */
 bool kept_has_contents(const Kept__File *f);

@@ -329,7 +329,7 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 	w->has_name = true;
 	f->new_inode = file_inode(st.st_ino);
 	if (w->beside && f->action == KEPT_ROLL_BACK)
-		kept_list_warn(p->restore->list,
+		kept_list_tell(p->restore->list, !p->restore->rolls_back,
 			       "%.300s is rolled back%s; its later contents are in %s", f->path,
 			       p->restore->rolls_back ? ""
 						      : ", because its replacement " KEPT_MISMATCH,
@@ -399,9 +399,9 @@ static void tell_of_put_back(const struct put_back *p)
 			name_list_add(kept_may_be_of_others(f) ? &doubtful : &certain, f->path);
 	}
 	if (certain.len)
-		kept_list_warn(list, KEPT_PUTS_BACK " %s", name_list_end(&certain));
+		kept_list_tell(list, true, KEPT_PUTS_BACK " %s", name_list_end(&certain));
 	if (doubtful.len)
-		kept_list_warn(list, KEPT_PUTS_BACK " %s" KEPT_IF_OF_OTHERS,
+		kept_list_tell(list, true, KEPT_PUTS_BACK " %s" KEPT_IF_OF_OTHERS,
 			       name_list_end(&doubtful));
 }
 
