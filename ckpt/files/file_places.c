@@ -58,10 +58,10 @@ int file_places_compare(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* mosix-mfs invents attributes without times for a node's "/" and for unborn files. */
+/* mosix-mfs invents attributes without times for a node's "/". */
 static bool is_invented(const struct statx *st)
 {
-	return (S_ISDIR(st->stx_mode) || S_ISREG(st->stx_mode)) && !st->stx_ctime.tv_sec;
+	return S_ISDIR(st->stx_mode) && !st->stx_ctime.tv_sec;
 }
 
 static bool stat_path(const char *path, int sync, struct statx *ret)

@@ -188,7 +188,7 @@ static int load_exports(struct node_config *c, struct err *e)
 						    "that 'realpath' prints",
 				       path);
 	}
-	exports_warn_of_missing(&c->exports, &c->exports_warning);
+	exports_warn_of_missing(&c->exports, &c->warnings[WARNING_OF_EXPORTS]);
 	return r;
 }
 
@@ -211,7 +211,8 @@ int node_config_load(struct node_config *c, const char *path)
 	/* mosixd.conf holds the paths of the other files, so an error in it ends the check. */
 	if (!record_result(c, load_conf(c, path, next_problem(c)), &first))
 		return first;
-	find_ignored_tree(&c->conf, path, &c->warning);
+	conf_warn_of_retired(&c->conf, path, &c->warnings[WARNING_OF_RETIRED]);
+	find_ignored_tree(&c->conf, path, &c->warnings[WARNING_OF_TREES]);
 	map = record_result(c, load_map(c, next_problem(c)), &first);
 	(void)record_result(c, load_key(c, next_problem(c)), &first);
 	if (map) {

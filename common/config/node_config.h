@@ -14,6 +14,8 @@
 #include "common/err.h"
 #include "common/net/cluster_key.h"
 
+enum config_warning { WARNING_OF_RETIRED, WARNING_OF_TREES, WARNING_OF_EXPORTS, CONFIG_WARNINGS };
+
 struct node_config {
 	struct conf conf;
 	bool conf_exists; /* false: the file is missing, and the defaults apply */
@@ -28,8 +30,8 @@ struct node_config {
 	/* All errors, in the order in which the administrator should fix them. */
 	struct err problems[4];
 	size_t problem_count;
-	/* A setting and a line of the exports that are valid but have no effect, or "". */
-	struct err warning, exports_warning;
+	/* Each names something that is valid but has no effect, or is "". */
+	struct err warnings[CONFIG_WARNINGS];
 };
 
 /*

@@ -123,12 +123,6 @@ static int set_bool(struct reader *r, const struct key *k, const char *value)
 	return parse_bool(r, k, value, (bool *)((char *)&r->conf + k->offset));
 }
 
-/* For a setting of earlier releases that has no effect. */
-static int check_bool(struct reader *r, const struct key *k, const char *value)
-{
-	return parse_bool(r, k, value, &(bool){false});
-}
-
 /* Returns the classes that @word names as a mask: "3", "0-3" or "all". Returns 0 for other words.
  */
 static unsigned int parse_classes(char *word)
@@ -389,19 +383,25 @@ static const struct key keys[] = {
 	{"balance", "memory_guard", set_bool, offsetof(struct conf, memory_guard), 0, 0, 0},
 	{"balance", "any_cpu", set_bool, offsetof(struct conf, any_cpu), 0, 0, 0},
 	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, 0},
-	{"moves", "late_pages", check_bool, 0, 0, 0, 0},
 	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, QUANTITY_MBIT},
 	{"moves", "downtime", U32(move_downtime), 1, 60000, QUANTITY_MS},
 	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, 0},
 	{"files", "sealed_trees", set_bool, offsetof(struct conf, sealed_trees), 0, 0, 0},
 	{"files", "own_nfs", set_bool, offsetof(struct conf, own_nfs), 0, 0, 0},
-	{"files", "change_log", set_bool, offsetof(struct conf, change_log), 0, 0, 0},
 	{"files", "kernel_fixes", set_bool, offsetof(struct conf, kernel_fixes), 0, 0, 0},
 	{"network", "default", set_bool, offsetof(struct conf, own_networks), 0, 0, 0},
 	{"network", "pool", set_pool, 0, 0, 0, 0},
 	{"network", "agent_check", set_listen, offsetof(struct conf, agent_listen), 0, 0, 0},
 	{"metrics", "listen", set_listen, offsetof(struct conf, metrics_listen), 0, 0, 0},
 	{"log", "level", set_level, 0, 0, 0, 0},
+};
+
+/* Settings that are gone. Stored files may still have them, so they only draw a warning. */
+static const struct {
+	const char *section, *name;
+} retired[] = {
+	{"moves", "late_pages"},
+	{"files", "change_log"},
 };
 
 #define KEYS ARRAY_SIZE(keys)
@@ -507,6 +507,12 @@ static int set_value(struct reader *r, const char *name, char *value)
 				r, "unexpected text after the quotes: begin a comment with #");
 		return keys[i].set(r, &keys[i], value);
 	}
+	for (size_t i = 0; r->section && i < ARRAY_SIZE(retired); i++) {
+		if (!strcmp(r->section, retired[i].section) && is_name(name, retired[i].name)) {
+			r->conf.retired |= 1u << i;
+			return 0;
+		}
+	}
 	return unknown_key(r, name);
 }
 
@@ -591,4 +597,17 @@ int conf_load(struct conf *c, const char *path, struct err *e)
 			r.conf.seeds[i].port = r.conf.port;
 	*c = r.conf;
 	return 0;
+}
+
+void conf_warn_of_retired(const struct conf *c, const char *path, struct err *warning)
+{
+	char list[256];
+	size_t n = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(retired) && n < sizeof(list); i++)
+		if (c->retired & 1u << i)
+			n += (size_t)snprintf(list + n, sizeof(list) - n, "%s%s", n ? ", " : "",
+					      retired[i].name);
+	if (n)
+		err_set(warning, 0, "%s: remove what has no effect any more: %s", path, list);
 }

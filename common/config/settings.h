@@ -86,7 +86,6 @@ struct conf {
 	bool guard_opens;  /* [files] guard_opens: see mfsfuse/server/sharing/local_mappings.h */
 	bool sealed_trees; /* [files] sealed_trees: see common/files/system_trees.h */
 	bool own_nfs;      /* [files] own_nfs: see daemon/copies/own_nfs.h */
-	bool change_log;   /* [files] change_log: see doc/files.md */
 	bool kernel_fixes; /* [files] kernel_fixes: see mfsfuse/wire/kernel_features.h */
 	bool live_moves;   /* [moves] live: copy memory while a job runs */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */
@@ -106,6 +105,7 @@ struct conf {
 	struct sockaddr_in agent_listen;
 	char map_path[256]; /* [node] map */
 	char key_path[256]; /* [node] key */
+	uint32_t retired;   /* a bit for each retired setting that the file has */
 };
 
 void conf_init(struct conf *c); /* sets the defaults */
@@ -114,6 +114,8 @@ void conf_init(struct conf *c); /* sets the defaults */
  * Unknown sections and keys are errors.
  */
 int conf_load(struct conf *c, const char *path, struct err *e);
+/* Names the retired settings of the file @path in @warning, if it has any. */
+void conf_warn_of_retired(const struct conf *c, const char *path, struct err *warning);
 /*
  * Returns the length of @name, a section or key, if @typed begins with it, and 0 otherwise. Ignores
  * case and accepts '-' for '_'.

@@ -59,10 +59,9 @@ static int take_files(struct config *c, struct err *e)
 	explicit_bzero(&reading.files, sizeof(reading.files));
 	if (r < 0)
 		return err_set(e, r, "%s", files.problems[0].text);
-	if (*files.warning.text)
-		log_warn("%s", files.warning.text);
-	if (*files.exports_warning.text)
-		log_warn("%s", files.exports_warning.text);
+	for (size_t i = 0; i < CONFIG_WARNINGS; i++)
+		if (*files.warnings[i].text)
+			log_warn("%s", files.warnings[i].text);
 	c->conf = files.conf;
 	c->own_node = files.own;
 	c->self = files.own.number;

@@ -84,11 +84,8 @@ struct copy {
 	uint8_t token[PREAMBLE_TOKEN];
 	bool has_token;                  /* waits for an image connection with @token */
 	Mosix__GuestExited *exit_report; /* set in GUEST_ENDED */
-	struct change_log *log;          /* see change_logs.h; or NULL */
-	uint64_t log_mark;               /* for the frames that have been read from the guest */
-	bool log_is_behind; /* it had not reached that mark when they were let through */
-	bool awaits_closes; /* see closes.h */
-	bool detached;      /* no deputy waits for it */
+	bool awaits_closes;              /* see closes.h */
+	bool detached;                   /* no deputy waits for it */
 	uint32_t uid;
 	struct need need;    /* as declared; known from the start, and after a restart */
 	uint64_t cards;      /* its GPUs (policy/queue/cards.h), or CARDS_UNKNOWN */

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/change_log/file.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
@@ -25,7 +24,6 @@
 #include "daemon/base/storage/journal.h"
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/guest_pool.h"
@@ -76,7 +74,6 @@ struct copy *copy_add(struct mosixd *d, uint64_t job, uint32_t gen)
 	c->key.job = job;
 	c->key.gen = gen;
 	c->process.pidfd = -1;
-	c->log = gen == 1 ? change_log_map(job) : NULL;
 	timer_init(&c->timer, copy_on_timer, c);
 	HASH_ADD(hh, d->copies->table, key, sizeof(c->key), c);
 	d->copies->foreign_count += copy_is_live_and_foreign(c);
@@ -99,7 +96,6 @@ struct copy *copy_free(struct copy *c)
 
 	if (journal_remove(JOURNAL_GUESTS, copy_title(c)) < 0)
 		log_warn("Cannot remove the record of copy %s", copy_title(c));
-	change_log_remove(c->log, job);
 	lost_writes_forget(job);
 	scratch_discard(c);
 	copy_drop(c);
@@ -128,7 +124,6 @@ void copy_drop(struct copy *c)
 	process_close(&c->process);
 	conn_free(c->conn);
 	msg_free(c->exit_report);
-	change_log_unmap(c->log);
 	copy_usage_free(c);
 	copy_settings_done(&c->settings);
 	if (c->in_user_cgroup && !is_user_cgroup_needed(c->d, c->uid))
@@ -350,7 +345,6 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 	copy_set_state(c, state);
 	take_description(c, spec);
 	copy_usage_on_start(c, spec);
-	copy_log_begin(c, spec);
 	c->in_user_cgroup = user_is_limited(d, c->uid);
 	r = c->in_user_cgroup ? user_cgroup_prepare(d, c->uid, e) : 0;
 	if (r == 0)
@@ -362,7 +356,6 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 	if (r < 0) {
 		process_kill(&c->process);
 		process_reap(&c->process);
-		change_log_remove(c->log, job);
 		scratch_discard(c);
 		copy_drop(c);
 		return r;

@@ -21,7 +21,6 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/scratch.h"
@@ -72,7 +71,7 @@ void copy_ended(struct copy *c, Mosix__GuestExited *exited)
 static Mosix__GuestExited *make_lost_report(struct copy *c)
 {
 	Mosix__GuestExited *x = malloc(sizeof(*x));
-	const char *why = copy_log_failure(c);
+	const char *why = "The job's guest process ended unexpectedly";
 
 	if (!x)
 		return NULL;
@@ -83,11 +82,10 @@ static Mosix__GuestExited *make_lost_report(struct copy *c)
 	x->lost = true;
 	x->has_never_ran = x->never_ran = !c->may_have_run;
 	x->cpu_usec = c->cpu_usec;
-	if (!why && c->inherited && x->never_ran)
+	if (c->inherited && x->never_ran)
 		why = "mosixd was restarted on its node before the job began";
-	if (!why)
-		why = c->killed ? "The job was killed"
-				: "The job's guest process ended unexpectedly";
+	else if (c->killed)
+		why = "The job was killed";
 	x->text = strdup(why);
 	if (!x->text) {
 		free(x);

@@ -23,7 +23,6 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/change_logs.h"
 #include "daemon/copies/closes.h"
 #include "daemon/copies/copies_priv.h"
 #include "job/link/link.h"
@@ -214,8 +213,6 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 			f->type);
 		return -EPROTO;
 	}
-	if (copy_log_check_failed(c))
-		return 0;
 	if (f->type == MOSIX__MSG_TYPE__MSG_LINK)
 		return on_link(c, f);
 	if (f->type == MOSIX__MSG_TYPE__MSG_FAMILY_CLIENT)
@@ -273,9 +270,7 @@ static void on_guest_closed(struct conn *conn, int error)
 
 static bool guest_must_wait(struct conn *conn, bool has_read)
 {
-	const bool awaits_closes = copy_closes_must_wait(conn->owner, has_read);
-
-	return copy_log_must_wait(conn->owner, has_read) || awaits_closes;
+	return copy_closes_must_wait(conn->owner, has_read);
 }
 
 static const struct conn_ops guest_ops = {
@@ -347,15 +342,6 @@ static int stranger_adopt(struct stranger *s, Mosix__GuestHello *m)
 	if (!c->cards || c->cards == CARDS_UNKNOWN)
 		c->cards = m->cards;
 	set_process(c, &p);
-	/* The hello may tell of the job's end. The guest dials again; other jobs must not wait. */
-	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED && copy_log_must_wait(c, true)) {
-		copy_set_state(c, MOSIX__GUEST_STATE__GUEST_RUNNING);
-		copy_await_guest(c);
-		copies_check_all_known(c->d);
-		return -EAGAIN;
-	}
-	if (m->state == MOSIX__GUEST_STATE__GUEST_ENDED && copy_log_check_failed(c))
-		return dismiss_stranger(s);
 	conn_free(c->conn);
 	c->conn = s->conn;
 	c->conn->ops = &guest_ops;

@@ -6,7 +6,6 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"
-#include "daemon/copies/change_logs.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/mount_news.h"
@@ -31,7 +30,6 @@ static void on_sampled(struct mosixd *d)
 	stray_datagrams_report(d);
 	mfs_notices_send(d);
 	mfs_notices_pull(d);
-	copies_check_logs(d);
 	copies_log_usage(d);
 }
 

@@ -37,7 +37,6 @@
 #include "mfsfuse/client/sealed/operations.h"
 #include "mfsfuse/client/sealed/top.h"
 #include "mfsfuse/client/session/recalls.h"
-#include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/wire/kernel_features.h"
 #include "mfsfuse/wire/start_thread.h"
 #include "mfsfuse/wire/upgrade.h"
@@ -345,7 +344,6 @@ static int start_afresh(struct err *e)
 {
 	const int r = sealed_start(DAEMON_EPOLL_FD);
 
-	job_logs_take_over();
 	return r < 0 ? err_sys(e, r, "cannot start a thread") : 0;
 }
 

@@ -18,16 +18,13 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/inodes/unsynced.h"
-#include "mfsfuse/client/ops/new_files.h"
 #include "mfsfuse/client/session/thread.h"
-#include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/client/write_back/queue.h"
 
 static void restore_entry(struct write_rec *rec)
 {
 	_cleanup_inode_ struct inode *i = inode_get(rec->inode);
 	struct call *c = NULL;
-	call_fn *done = done_err;
 	const struct file *f;
 	struct mfs_hdr h;
 
@@ -45,12 +42,11 @@ static void restore_entry(struct write_rec *rec)
 	c->size = h.len;
 	pack_raw(&c->out, rec->frame + MFS_HDR_SIZE, h.len);
 	c->rec = rec;
-	if (h.flags & MFS_FLAG_RECORD)
-		done = new_file_restore_entry(c);
-	else if ((f = file_lock_and_find(c->peer, h.file)))
+	f = file_lock_and_find(c->peer, h.file);
+	if (f)
 		closes_begin_write(rec->id, f->rec->job);
 	queue_restore(c);
-	call_send(c, done);
+	call_send(c, done_err);
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -99,9 +95,7 @@ static int restore_file(void *data)
 	f->uid = rec->uid;
 	f->gid = rec->gid;
 	f->dir = rec->dir;
-	f->role = rec->role == FILE_LOGGED_CLOSED ? FILE_LOGGED : rec->role;
-	f->pins = f->role == FILE_LOGGED;
-	f->is_unborn = inode_handle_is_unborn(&i->fh);
+	f->role = rec->role;
 	f->local = rec->local;
 	f->flushed = f->uid && (f->flags & O_ACCMODE) == O_RDONLY; /* it may get no FLUSH */
 	f->rec = rec;
@@ -124,7 +118,7 @@ static int restore_released(void *data)
 	struct peer *p = rec->released ? peer_by_record(rec->peer) : NULL;
 
 	if (p)
-		file_send_release(p, rec, NULL);
+		file_send_release(p, rec);
 	return 0;
 }
 
@@ -136,9 +130,7 @@ int files_restore(void)
 	state_each(STATE_LOCKS, lock_table_restore);
 	peers_hold_connections(true);
 	restore_entries();
-	job_logs_take_over();
 	state_each(STATE_FILES, restore_released);
-	new_files_sweep();
 	peers_hold_connections(false);
 	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
 		LOCK_SCOPE(&p->lock);

@@ -79,8 +79,6 @@ enum mfs_op {
 	 * a: flags; body: fh of new directory, string old, string new -> a: grants for the new name
 	 */
 	MFS_OP_RENAME = 26,
-	/* Like UNLINK, for a file with MFS_GRANT_SOLE, and never of another. body: its fh, name */
-	MFS_OP_REMOVE = 27,
 
 	/*
 	 * With MFS_FEATURE_MAPS, OPEN and CREATE also have c: enum mfs_map_check -> a: 1 = the file
@@ -203,7 +201,7 @@ enum mfs_feature {
 	MFS_FEATURE_BEHIND = 64,   /* MFS_GRANT_WRITES and its two flags */
 	MFS_FEATURE_PRIVATE = 128, /* MFS_GRANT_PRIVATE */
 	MFS_FEATURE_MIRROR = 256,  /* MFS_GRANT_MIRROR */
-	/* MFS_FLAG_HAS_LOG. The recalls for all earlier changes precede each ordinary reply. */
+	/* The recalls for all earlier changes precede each ordinary reply. */
 	MFS_FEATURE_LOG = 512,
 	/* MFS_GRANT_UNLEASED. Each REOPEN names the user who has opened the file. */
 	MFS_FEATURE_UNLEASED = 2048,
@@ -246,7 +244,7 @@ enum mfs_grant {
 	MFS_GRANT_NAME = 1,  /* the result of looking up the request's name, even if negative */
 	MFS_GRANT_ATTR = 2,  /* the directory attributes in the reply */
 	MFS_GRANT_FILE = 4,  /* contents and attributes; any user may open the file for reading */
-	MFS_GRANT_EXEC = 8,  /* with FILE: any user may execute it; with SOLE: no noexec */
+	MFS_GRANT_EXEC = 8,  /* with MFS_GRANT_FILE: any user may execute it */
 	MFS_GRANT_LIST = 16, /* any user may open the request's directory for reading */
 	MFS_GRANT_OWN = 32,  /* like MFS_GRANT_NAME, but only for the requesting user */
 	/*
@@ -269,17 +267,6 @@ enum mfs_grant {
 	 * Only the reply that creates a file begins this grant; see MFS_FLAG_MIRRORED.
 	 */
 	MFS_GRANT_MIRROR = 4096,
-	MFS_GRANT_RECORDS =
-		8192, /* CREATE, with MFS_GRANT_WRITES: records are unlikely to fail here */
-	/*
-	 * With MFS_GRANT_MIRROR: nobody else uses the file, the server keeps it even without a
-	 * name, and records are unlikely to fail. An OPEN ends this grant.
-	 */
-	MFS_GRANT_SOLE = 1 << 14,
-	/* CREATE, REMOVE: the reply ends with the directory's attributes, and grants them. */
-	MFS_GRANT_PARENT = 1 << 15,
-	/* CREATE: the user may add names to the directory, and remove those of its own files. */
-	MFS_GRANT_WRITABLE = 1 << 16,
 	/*
 	 * With MFS_GRANT_FILE: the server does not keep the file, so the client follows each local
 	 * open with a REOPEN. MFS_RECALL_ATTR ends this grant too.
@@ -309,14 +296,6 @@ enum mfs_flag {
 	MFS_FLAG_RETAKE = 64, /* SETLK, FLOCK: the client believes that it has this lock already */
 	/* OPEN, GETATTR, SETATTR, WRITE: asks for a renewed MFS_GRANT_MIRROR, with attributes. */
 	MFS_FLAG_MIRRORED = 128,
-	/*
-	 * CREATE, WRITE, SETATTR or REMOVE, with MFS_FLAG_BEHIND: a record of a job's log
-	 * (doc/files.md). In a resent CREATE, c is the size that later records may have given
-	 * the file. With an err of 0, the log has failed.
-	 */
-	MFS_FLAG_RECORD = 256,
-	/* LOOKUP, CREATE, REMOVE: the caller has a log, and asks for the grants that need one. */
-	MFS_FLAG_HAS_LOG = 512,
 	/* WRITE: whether the file has O_APPEND now, which F_SETFL changes. Older clients set
 	   neither. */
 	MFS_FLAG_APPENDS = 1024,

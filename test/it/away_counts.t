@@ -1,14 +1,13 @@
 #!/bin/bash
 # Counts how often short programs in a new job on a warm node wait for home ("trips"), and for mosix-mfs at all ("waits").
-# wide: gcc, Python and a script; gcc and tar with a log of changes
-# campaign: numpy and tar; git clone and configure with a log
+# wide: gcc, Python and a script
+# campaign: numpy and tar
 # time limit: 1200 s
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/project.sh"
 . "${0%/*}/away_work.sh"
 . "${0%/*}/round_trips.sh"
-. "${0%/*}/change_log.sh"
 lab_need 2
 unbalanced
 needs_fail_points
@@ -17,7 +16,7 @@ on_exit 'each_node_up rm -rf /run/mosix-fail /opt/{git,numpy} /home/alice/work; 
 test_number mfs/settled-seconds 0 n1 # the lab's /usr is new
 test_number mfs/restless-seconds 0 n1
 # The counts must not depend on how busy the machine is.
-for limit in busy streak room-wait; do test_number "mfs/$limit-ms" 2000 n2; done
+test_number mfs/busy-ms 2000 n2
 for limit in mirror writes-idle; do test_number "mfs/$limit-ms" 60000; done
 work_prepare
 
@@ -51,7 +50,7 @@ counts() { # TITLE TRIPS WAITS
 	comes_down_to trips 0 "$2" round_trips_of n2 away "$(work_script "$1")"
 	comes_down_to waits 1 "$3" waits_of "$(work_script "$1")"
 }
-row() { try "$1${4:+ $4}: at most $2 trips and $3 waits" counts "$@"; }
+row() { try "$1: at most $2 trips and $3 waits" counts "$@"; }
 
 # Each absolute path through the private home costs a wait: 26 of Python's, 41 of numpy's and 514 of its own copy's.
 row python 0 75
@@ -62,13 +61,4 @@ if campaign; then
 	row numpy 0 180
 	row 'own numpy' 0 860
 	row 'tar x' 2200 7000
-fi
-
-on_exit set_change_log
-set_change_log yes
-row 'gcc -c' 5 60 'with a log'
-row 'tar x' 70 7000 'with a log'
-if campaign; then
-	row 'git clone' 1300 8200 'with a log'
-	row configure 1700 19000 'with a log' # a creation counts twice if it has to wait for the log
 fi

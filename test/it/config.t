@@ -175,6 +175,16 @@ ignored_tree() {
 }
 try "a directory of same_trees that does not exist is named" ignored_tree
 
+retired_settings() {
+	local warning='remove what has no effect any more: late_pages, change_log'
+	damage n4 mosixd.conf 'printf "[files]\nchange_log = yes\n[moves]\nlate_pages = no\n" >{}'
+	lab sh n4 mosixctl config check
+	assert_match "$(lab sh n4 mosixctl config check 2>&1)" "$warning"
+	lab sh n4 systemctl restart mosixd
+	wait_for 20 lab sh n4 journalctl -u mosixd --grep "$warning"
+}
+try "retired settings draw a warning, and the daemon starts" retired_settings
+
 seeds_only() {
 	damage n4 mosixd.conf 'rm /etc/mosix/mosix.map; printf "[cluster]\nseeds = 10.77.0.1\n" >{}'
 	lab sh n4 mosixctl config check

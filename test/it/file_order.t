@@ -1,14 +1,12 @@
 #!/bin/bash
 # Checks that whoever hears from a job finds its earlier changes to files, and the other way round (mosix-consistency(7)).
 # everyday: a worker's writes and closes precede its news through a socket, a pipe, a semaphore or a signal
-# campaign: an ordinary job, also with change_log; a peer on a third node
+# campaign: an ordinary job; a peer on a third node
 # threads: yes
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh
 . "${0%/*}/family.sh"
-# shellcheck source=test/it/change_log.sh
-. "${0%/*}/change_log.sh"
 lab_need 3
 needs_fail_points
 needs_moves
@@ -92,9 +90,7 @@ output() {
 }
 try "so are a job's writes before its output" output
 
-connected() { # CHANGE-LOG
-	set_change_log "$1"
-	trap set_change_log EXIT
+connected() {
 	gives 'send 6 away' <<-'SH'
 		hold mfs.write send &
 		python3 -c 'from work import *
@@ -127,8 +123,7 @@ sibling() {
 }
 
 if campaign; then
-	try "and before its message to a server at home" connected no
-	try "also with change_log" connected yes
+	try "and before its message to a server at home" connected
 	try "a sibling on a third node sees them too" sibling
 fi
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Moves payload/remaps, whose threads move, unmap and fork their mappings all the time.
-# everyday: a job has all its memory before it runs, also where the setting late_pages is on
+# everyday: a job has all its memory before it runs
 # campaign: no wrong byte in 100 moves, or in as many as REMAPS_MOVES says
 # time limit: 900 s
 . "${0%/*}/lib.sh"
@@ -30,7 +30,6 @@ is_intact() {
 stays_intact() { # MOVES
 	local i
 	test_number ckpt/huge-pages 0 n3
-	lab sh n2 sh -c 'printf "[moves]\nlate_pages = yes\n" >>/etc/mosix/mosixd.conf && systemctl reload mosixd'
 	for ((i = 0; i < $1; i++)); do
 		job_move remaps n$((i % 2 + 2))
 		is_intact || {

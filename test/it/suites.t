@@ -4,13 +4,11 @@
 # time limit: 3600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
-. "${0%/*}/change_log.sh"
 campaign || skip "only in the campaign"
 suites=$("$test_dir/../lab/mksuites") || exit 1
 lab_need 2
 unbalanced
 on_exit 'each_node_up sh -c "umount /mfs; rm -rf /opt/suites /srv/suites" >/dev/null 2>&1'
-on_exit set_change_log
 for node in n1 n2; do lab push $node "$suites" /opt/suites; done
 lab sh n2 sh -c 'mkdir -p /mfs && { mountpoint -q /mfs || mount -t mfs mosix /mfs; }'
 wait_for 20 lab sh n2 test -d /mfs/1/srv
@@ -50,12 +48,10 @@ fsx_passes() {
 }
 try "fsx finds no error on /mfs" fsx_passes
 
-# A file has its mirror and its records only while it is new, so these runs are many and short.
+# A file has its mirror only while it is new, so these runs are many and short.
 fsx_passes_in_job() {
 	# shellcheck disable=SC2016
 	lab sh -u alice n1 mosix-run -L -n n2 sh -ec 'cd "$(mktemp -d -p /srv/suites)"
 		for seed in $(seq 200); do /opt/suites/fsx -q -c 10 -N 50 -S $seed $seed; done'
 }
 try "... nor in the new files of a job" fsx_passes_in_job
-set_change_log yes
-try "... also with a log of changes" fsx_passes_in_job

@@ -104,10 +104,9 @@ int ctl_config(struct ctl *ctl)
 	else if (check_json(&k, path))
 		status = CTL_FAILED;
 	fflush(stdout);
-	if (*k.warning.text)
-		ctl_warn("%s", k.warning.text);
-	if (*k.exports_warning.text)
-		ctl_warn("%s", k.exports_warning.text);
+	for (size_t i = 0; i < CONFIG_WARNINGS; i++)
+		if (*k.warnings[i].text)
+			ctl_warn("%s", k.warnings[i].text);
 	node_config_done(&k);
 	return status;
 }

@@ -256,8 +256,7 @@ int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, s
 	if (r < 0)
 		return r;
 	keep_mounts_of(saved, root->spec, now);
-	/* These follow today's settings, as for any restored job. */
-	saved->has_change_log = saved->change_log = now->change_log;
+	/* This follows today's settings, as for any restored job. */
 	saved->has_home_names = saved->home_names = now->home_names;
 	return 0;
 }

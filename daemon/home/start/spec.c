@@ -198,15 +198,6 @@ static int set_mount_points(ProtobufCBinaryData **ret, size_t *ret_count, struct
 	return 0;
 }
 
-/* Another of same_trees may be a shared disk, on which a job could overtake its log. */
-static bool allows_change_log(const struct conf *conf)
-{
-	for (uint32_t i = 0; i < conf->same_count; i++)
-		if (!system_trees_around(conf->same_trees[i]))
-			return false;
-	return conf->change_log;
-}
-
 /* True if each node finds home's own file at @path, and has the access @wanted. */
 static bool is_for_all_nodes(struct mosixd *d, const Mosix__JobSpec *s, const char *path,
 			     enum export_access wanted)
@@ -423,8 +414,6 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 	if (r < 0)
 		return err_sys(e, r, "Cannot describe the job");
 	relay_unreachable_files(d, s);
-	s->has_change_log = s->change_log =
-		allows_change_log(&d->config.conf) && !s->n_nfs_mounts && !s->resident;
 	return 0;
 }
 

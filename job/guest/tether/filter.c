@@ -250,7 +250,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter sockets[] = {
 		SKIP(BPF_JEQ, SYS_connect, 2, 0),
 		SKIP(BPF_JEQ, SYS_bind, 1, 0),
-		SKIP(BPF_JEQ, SYS_listen, spec->user_placed && !spec->change_log ? 1 : 0, 1),
+		SKIP(BPF_JEQ, SYS_listen, spec->user_placed ? 1 : 0, 1),
 		HOLD,
 		SKIP(BPF_JEQ, SYS_sendto, 0, 4),
 		LOAD(args[5]), /* the length of the address, which send() lacks */

@@ -256,8 +256,6 @@ static void judge_unix_connect(struct trial *t)
 		memcpy(s->name, name, s->name_len);
 		if (needs_home(t, false))
 			pull(t, "%s to the unix socket @%s", verb(t), name + 1);
-	} else {
-		t->verdict->reaches_nobody = true;
 	}
 	if (t->verdict->kind == VERDICT_PULL && strcmp(name, CONF_CONTROL_SOCK) != 0)
 		carry(t);
@@ -314,7 +312,6 @@ static void judge_stand_in(struct trial *t)
 {
 	const enum socket_state state = t->socket->call.socket.state;
 
-	t->verdict->reaches_nobody = true;
 	if (t->call->number == SYS_listen && (state == SOCKET_BOUND || state == SOCKET_LISTENS)) {
 		pull(t, "listens on a socket that it has bound");
 		carry(t);
@@ -353,8 +350,6 @@ static void judge_socket_call(struct trial *t)
 	} else if (t->address.any.sa_family == AF_UNIX &&
 		   (!t->copy->spec->user_placed || t->question->has_dialled_home)) {
 		judge_unix_bind(t);
-	} else {
-		t->verdict->reaches_nobody = t->address.any.sa_family == AF_NETLINK;
 	}
 }
 

@@ -28,17 +28,15 @@ struct verdict {
 		VERDICT_LEADS,   /* the first process leaves that group, and so must the deputy */
 		VERDICT_CALL,    /* one of deputy_calls.h, which needs no judge */
 		VERDICT_REFUSED, /* an mmap() that would fail at home too */
-		VERDICT_LOG,     /* it goes on when home has applied the job's log of changes */
 		VERDICT_SOCKET,  /* socket_calls.h makes it; if it cannot, this is a VERDICT_PULL */
 		VERDICT_KEPT,    /* kept_calls.h makes it */
 		VERDICT_FLUSH,   /* it is sorted when the deputy has what the job has sent before */
 	} kind,
-		fallback;    /* the second replaces a pull that home declines */
-	int result;          /* of VERDICT_DONE; it may be a negative errno */
-	bool is_datagram;    /* a sendto() with an IP or unix address */
-	bool reaches_nobody; /* a socket call for the kernel, or for no socket outside the job */
-	bool dials_out;      /* a connect() to another machine */
-	bool must_wait;      /* a pull; the call cannot go on here even if the job stays */
+		fallback; /* the second replaces a pull that home declines */
+	int result;       /* of VERDICT_DONE; it may be a negative errno */
+	bool is_datagram; /* a sendto() with an IP or unix address */
+	bool dials_out;   /* a connect() to another machine */
+	bool must_wait;   /* a pull; the call cannot go on here even if the job stays */
 	struct service service;
 	enum pull_cause cause;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */

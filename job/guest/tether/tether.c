@@ -16,7 +16,6 @@
 #include <linux/seccomp.h>
 
 #include "ckpt/process/far_semaphore.h"
-#include "common/change_log/file.h"
 #include "common/cleanup.h"
 #include "common/mfs/job_marks.h"
 #include "common/safe_text.h"
@@ -38,7 +37,6 @@
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
-#define LOG_SECONDS 0.002 /* between two looks at the log of changes */
 /* Waiting input is here after these: the deputy learns of the wish, it sends, and we deliver. */
 #define INPUT_ROUND_TRIPS 3
 #define SEARCH_FIRST_SECONDS 0.001
@@ -64,8 +62,6 @@ struct tether {
 	struct call_queue queue;
 	bool has_lost_listener, has_refused_mapping, has_dialled_out, has_dialled_home;
 	ev_timer tick;
-	struct change_log *log; /* of the job (doc/files.md), or NULL */
-	ev_timer log_tick;
 
 	struct inspector numbers; /* for stat_calls.h */
 	uint64_t numbered_serial;
@@ -85,32 +81,8 @@ static void sort_call(struct tether *t, struct call *c);
 
 /* --------------------------------------------------------------------------------- calls */
 
-/* Returns true while home still lacks some of the log. */
-static bool close_log(struct tether *t)
-{
-	if (!t->log)
-		return false;
-	t->log->is_open = false;
-	return !change_log_has_reached(t->log, change_log_mark(t->log));
-}
-
-/* Nobody holds back what passes a socket. */
-static bool may_bypass_log(const struct call *c)
-{
-	const int n = c->what.number;
-
-	return !c->verdict.reaches_nobody &&
-	       (n == SYS_connect || n == SYS_bind || n == SYS_listen || n == SYS_sendto);
-}
-
 static void let_go_on(struct tether *t, struct call *c)
 {
-	if (may_bypass_log(c) && close_log(t)) {
-		c->is_judged = true;
-		c->verdict.kind = VERDICT_LOG;
-		ev_timer_again(event_loop, &t->log_tick);
-		return;
-	}
 	if (c->verdict.is_datagram)
 		pulls_count_datagram(&t->pulls);
 	(void)call_queue_answer(&t->queue, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
@@ -552,11 +524,6 @@ static void judge_lock(struct tether *t, struct call *c)
 
 bool tether_lets_go(struct tether *t, struct err *why)
 {
-	if (close_log(t)) {
-		err_set(why, 0,
-			"its new files have not reached its home yet; try again in a moment");
-		return false;
-	}
 	if (!socket_calls_let_go(t->sockets))
 		return err_set(why, false, "it is making a connection; try again in a moment");
 	if (!kept_calls_let_go(t->daemon))
@@ -572,7 +539,6 @@ static void advance_socket(struct tether *t, struct call *c)
 	const int outcome = socket_calls_advance(
 		t->sockets, &(struct socket_call){c->listener, c->id, &c->what, c->socket});
 
-	c->verdict.reaches_nobody = outcome != SOCKET_CALL_NEEDS_HOME;
 	c->verdict.fallback = outcome == SOCKET_CALL_FINDS_NO_ROOM ? VERDICT_SOCKET : VERDICT_GO_ON;
 	t->has_dialled_home |= outcome == 0 || outcome == -EINPROGRESS;
 	if (outcome == SOCKET_CALL_NEEDS_HOME || outcome == SOCKET_CALL_FINDS_NO_ROOM)
@@ -652,17 +618,6 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	t->numbers_await_tick = false;
 	call_queue_prune(&t->queue);
 	advance(t);
-}
-
-static void on_log_tick(struct ev_loop *loop, ev_timer *w, int revents)
-{
-	struct tether *t = w->data;
-	struct call *c, *next;
-
-	ev_timer_stop(loop, w);
-	DL_FOREACH_SAFE (t->queue.calls, c, next)
-		if (c->verdict.kind == VERDICT_LOG)
-			let_go_on(t, c);
 }
 
 static void limit_datagrams(struct tether *t, struct call *c)
@@ -785,15 +740,6 @@ int tether_check(struct tether *t, struct err *e)
 		       "cannot serve the job's system calls: the node is out of memory or threads");
 }
 
-void tether_open_log(struct tether *t)
-{
-	if (t->log || t->copy->gen != 1 || job_copy_is_at_home(t->copy))
-		return;
-	t->log = change_log_map(t->copy->job);
-	if (t->log)
-		t->log->is_open = true;
-}
-
 int tether_take_over(struct tether *t)
 {
 	if (!call_queue_has_listened(&t->queue))
@@ -827,9 +773,8 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	t->numbers = t->judge = (struct inspector){.copy = copy, .arg = t};
 	t->input = (struct shared_input){.copy = copy, .streams = streams};
 	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
-	ev_timer_init(&t->log_tick, on_log_tick, 0, LOG_SECONDS);
 	ev_timer_init(&t->search, on_search_due, 0, 0);
-	t->tick.data = t->log_tick.data = t->search.data = t;
+	t->tick.data = t->search.data = t;
 	t->carried = carried;
 	t->queue = (struct call_queue){.on_call = on_call, .on_change = on_change, .arg = t};
 	t->pulls = (struct pulls){.copy = copy, .daemon = daemon, .carried = carried};

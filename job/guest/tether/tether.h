@@ -31,8 +31,6 @@ void tether_listen(void *tether, int fd);
 void tether_note_own_numbers(struct tether *t, int error);
 /* Fails if a listener could not be taken. The job must not run then: its held calls would fail. */
 int tether_check(struct tether *t, struct err *e);
-/* Opens the log of changes of a job that has started with a listener, until it uses a socket. */
-void tether_open_log(struct tether *t);
 
 /* Asks once for a move home, for a wait that the filter does not see. */
 void tether_pull(const struct tether *t, const char *why);

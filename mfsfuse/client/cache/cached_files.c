@@ -38,8 +38,7 @@ void cached_file_take(const struct call *c, const struct result *r, struct inode
 
 	LOCK_SCOPE(&i->peer->lock);
 	cached_file_end(i);
-	if (!f || !own_changes_begin(&i->grants, &f->state, result_grants(c, r), a, c->file->job,
-				     deleg_clock()))
+	if (!f || !own_changes_begin(&i->grants, &f->state, result_grants(c, r), a, deleg_clock()))
 		return;
 	deleg_keep_locked(i);
 	if (f->state.has_size)
@@ -76,10 +75,8 @@ static struct own_call describe_setattr(const struct call *c)
 	struct mfs_setattr s;
 
 	mfs_get_setattr(&(struct unpacker){.data = c->out.data, .len = c->h.len}, &s);
-	return (struct own_call){.effect = OWN_CHANGE,
-				 .sets_mode = s.valid & MFS_SET_MODE,
-				 .sets_size = s.valid & MFS_SET_SIZE,
-				 .size = s.size};
+	return (struct own_call){
+		.effect = OWN_CHANGE, .sets_size = s.valid & MFS_SET_SIZE, .size = s.size};
 }
 
 static struct own_call describe(const struct call *c)
@@ -185,16 +182,6 @@ bool cached_file_exists(const struct inode *i)
 	LOCK_SCOPE(&i->peer->lock);
 	return i->grants.own_changes &&
 	       grants_hold_now(&i->grants, GRANT_CACHED_FILE, deleg_clock());
-}
-
-bool cached_file_is_own(const struct inode *i, uint64_t job, uint64_t *ret_size)
-{
-	LOCK_SCOPE(&i->peer->lock);
-	if (!own_changes_are_of(&i->grants, job, deleg_clock()))
-		return false;
-	if (ret_size)
-		*ret_size = i->grants.own_changes->size;
-	return true;
 }
 
 uint8_t *cached_file_read(const struct call *c, size_t *ret_len)

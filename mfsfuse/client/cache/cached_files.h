@@ -15,8 +15,6 @@ void cached_file_take(const struct call *c, const struct result *r, struct inode
 void cached_file_call_begins(struct call *c);
 void cached_file_call_ends(struct call *c, const struct result *r);
 bool cached_file_exists(const struct inode *i);
-/* True if the file is the job's own. @ret_size may be NULL. */
-bool cached_file_is_own(const struct inode *i, uint64_t job, uint64_t *ret_size);
 /* Like contents_read(), for the READ @c. */
 uint8_t *cached_file_read(const struct call *c, size_t *ret_len);
 /* Ends the grants that have expired. */

@@ -48,7 +48,6 @@ static bool changes_directory(const struct call *c)
 	case MFS_OP_SYMLINK:
 	case MFS_OP_LINK:
 	case MFS_OP_UNLINK:
-	case MFS_OP_REMOVE:
 	case MFS_OP_RMDIR:
 	case MFS_OP_RENAME:
 	case MFS_OP_CREATE:
@@ -117,27 +116,6 @@ double deleg_attr_seconds(const struct call *c, const struct result *r, struct i
 		return 0.0;
 	deleg_keep_locked(i);
 	return (double)GRANT_CONTENTS_MS / 1000;
-}
-
-bool deleg_take_parent(const struct call *c, struct result r)
-{
-	const struct grant_reply reply = result_grants(c, &r);
-	struct mfs_attr a;
-
-	if (!grants_cover_parent(&c->inode->grants, reply) || !result_attr(c, &r, &a) ||
-	    !S_ISDIR(a.mode))
-		return false;
-	LOCK_SCOPE(&c->peer->lock);
-	deleg_keep_locked(c->inode);
-	return grants_take_parent(&c->inode->grants, reply, &a);
-}
-
-void deleg_take_dir_write(const struct call *c, const struct result *r)
-{
-	LOCK_SCOPE(&c->peer->lock);
-	if (grants_take_dir_write(&c->inode->grants, result_grants(c, r), c->h.uid, c->h.gid,
-				  deleg_clock()))
-		deleg_keep_locked(c->inode);
 }
 
 /* The kernel loses old attributes before other threads can open the file under the new grant. */
@@ -229,14 +207,7 @@ bool deleg_may_open(const struct inode *i, uint32_t uid, int flags)
 bool deleg_may_access(const struct inode *i, uint32_t uid, int mask)
 {
 	LOCK_SCOPE(&i->peer->lock);
-	return rights_allow_access(&i->grants, inode_is_dir(i), uid, mask, deleg_clock()) ||
-	       own_changes_allow_access(&i->grants, uid, mask, deleg_clock());
-}
-
-bool deleg_may_write_dir(const struct call *c)
-{
-	LOCK_SCOPE(&c->peer->lock);
-	return grants_allow_dir_write(&c->inode->grants, c->h.uid, c->h.gid, deleg_clock());
+	return rights_allow_access(&i->grants, inode_is_dir(i), uid, mask, deleg_clock());
 }
 
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi)

@@ -24,10 +24,6 @@ void deleg_take_stat(struct inode *i, struct grant_reply r, const struct mfs_att
 /* Stores the reply's grant of @i's attributes and returns how long the kernel may cache them. */
 double deleg_attr_seconds(const struct call *c, const struct result *r, struct inode *i,
 			  const struct mfs_attr *a);
-/* Stores the directory's attributes from the rest of a reply. Returns false if none count. */
-bool deleg_take_parent(const struct call *c, struct result r);
-/* Stores the caller's right to write in the directory, from the reply to a CREATE. */
-void deleg_take_dir_write(const struct call *c, const struct result *r);
 /* Stores the grants in the reply that opens @f. Call it before answering the kernel. */
 void deleg_take_file(struct file *f, struct grant_reply r, const struct mfs_attr *a);
 /* Ends the grants that a recall names. Returns false if the kernel caches nothing of them. */
@@ -54,8 +50,6 @@ bool deleg_may_reach(const struct inode *i);
 bool deleg_may_open(const struct inode *i, uint32_t uid, int flags);
 /* Returns true if access(2) with @mask is known to succeed. */
 bool deleg_may_access(const struct inode *i, uint32_t uid, int mask);
-/* True if the caller of @c may write and search c->inode. */
-bool deleg_may_write_dir(const struct call *c);
 /* Lets the kernel cache the entries of a directory that is being opened, if they are delegated. */
 void deleg_keep_entries(struct inode *dir, struct fuse_file_info *fi);
 

@@ -145,7 +145,7 @@ static void add_close(uint64_t handle, uint64_t job)
 
 void closes_expect(struct file *f)
 {
-	if (peer_is_sealed(f->peer) || f->role == FILE_LOGGED || !TEST_NUMBER("mfs/close-order", 1))
+	if (peer_is_sealed(f->peer) || !TEST_NUMBER("mfs/close-order", 1))
 		return;
 	add_close(file_handle(f), f->rec->job);
 	open_requests_keep_order();

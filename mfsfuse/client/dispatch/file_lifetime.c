@@ -21,7 +21,6 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/inodes/write_errors.h"
-#include "mfsfuse/client/write_back/job_logs.h"
 
 bool file_add(struct file *f, struct inode *i)
 {
@@ -78,20 +77,14 @@ static void done_release(struct call *c, struct result *r)
 	put_record(rec);
 }
 
-void file_send_release(struct peer *p, struct file_rec *rec, const struct file *f)
+void file_send_release(struct peer *p, struct file_rec *rec)
 {
-	const bool may_unlock = !f || f->inode->was_locked || f->inode->locks || rec->flock;
 	struct call *c = release_call(p, rec->id);
 
 	if (!c) {
 		put_record(rec);
 		return;
 	}
-	c->job = may_unlock ? rec->job : 0;
-	/* Home cannot execute a file while it has it open for writing. */
-	c->frame.may_linger = !may_unlock && f->log && !(inode_attr(f->inode).mode & 0111);
-	if (c->frame.may_linger)
-		c->h.node = inode_handle(f->inode);
 	c->off = state_number(STATE_FILES, rec);
 	call_send(c, done_release);
 }
@@ -115,8 +108,6 @@ void file_free(struct file *f, bool at_server)
 		pthread_mutex_lock(&f->peer->lock);
 		HASH_DEL(f->peer->files, f);
 		DL_DELETE(f->inode->files, f);
-		if (f->inode->logged == f)
-			f->inode->logged = NULL;
 		lock_table_free(f);
 		if (at_server && f->rec && f->rec->flock)
 			f->inode->flocks_closing++;
@@ -127,11 +118,10 @@ void file_free(struct file *f, bool at_server)
 	} else if (at_server) {
 		assert(f->inode); /* it has a record */
 		f->rec->released = true;
-		file_send_release(f->peer, f->rec, f);
+		file_send_release(f->peer, f->rec);
 	} else {
 		put_record(f->rec);
 	}
-	job_log_putp(&f->log);
 	inode_put(f->inode);
 	free(f);
 }
@@ -171,25 +161,7 @@ void file_close(struct file *f)
 void file_unpinp(struct file **pinned)
 {
 	struct file *f = steal_ptr(*pinned);
-	const bool is_counted = f && f->role == FILE_LOGGED;
 
-	if (f && --f->pins == 0 && is_counted)
-		file_close(f);
-}
-
-void new_file_release(struct file *f)
-{
-	pthread_mutex_lock(&f->peer->lock);
-	f->rec->role = FILE_LOGGED_CLOSED;
-	f->inode->logged = NULL;
-	pthread_mutex_unlock(&f->peer->lock);
-	file_unpinp(&f);
-}
-
-void file_release(struct file *f)
-{
-	if (f->role == FILE_LOGGED)
-		new_file_release(f);
-	else
-		file_close(f);
+	if (f)
+		f->pins--;
 }

@@ -18,14 +18,10 @@ void file_release_number(struct peer *p, uint64_t id);
 void file_free(struct file *f, bool at_server);
 /* Ends a file of the peer's table, also at the server if it is open there. */
 void file_close(struct file *f);
-/* Drops a pin and clears *@f, unless that is NULL. Call it with no lock held. */
+/* Drops a pin and clears *@f, unless that is NULL. */
 void file_unpinp(struct file **f);
 #define _cleanup_pin_ _cleanup_(file_unpinp)
-/* Drops the kernel's pin of a file in the role FILE_LOGGED. */
-void new_file_release(struct file *f);
-/* Ends the kernel's use of a file in any role. */
-void file_release(struct file *f);
-/* Closes the file of @rec at the server. @f is NULL if an earlier process has released it. */
-void file_send_release(struct peer *p, struct file_rec *rec, const struct file *f);
+/* Closes the file of @rec at the server. */
+void file_send_release(struct peer *p, struct file_rec *rec);
 
 #endif

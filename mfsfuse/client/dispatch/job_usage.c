@@ -109,7 +109,7 @@ static void collect_peer(struct status_rows *rows, struct peer *p)
 		row->read_bytes = p->counts.read_bytes;
 		row->written_bytes = p->counts.written_bytes;
 		row->early_writes = p->write_back.early_writes;
-		row->unsent_bytes = p->write_back.writes.bytes;
+		row->unsent_bytes = p->write_back.bytes;
 	}
 }
 

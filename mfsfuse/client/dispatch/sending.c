@@ -25,8 +25,6 @@
 #include "mfsfuse/client/dispatch/recover_inodes.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/write_back/job_logs.h"
-#include "mfsfuse/client/write_back/ordering.h"
 #include "mfsfuse/client/write_back/queue.h"
 
 void call_refuse(struct call *c, int err)
@@ -41,7 +39,6 @@ void call_free(struct call *c)
 	for (; c->write_units; c->write_units--)
 		share_remove(SHARE_OF_WRITES, c->h.uid);
 	file_unpinp(&c->pinned);
-	job_log_putp(&c->log);
 	inode_put(c->inode);
 	inode_put(c->inode2);
 	free(c->name);
@@ -114,7 +111,7 @@ static bool lock_must_wait(const struct peer *p, const struct call *c)
 /* Needs the peer's lock. */
 static void send_in_turn(struct peer *p, struct call *c)
 {
-	c->awaits_turn = lock_must_wait(p, c) || !order_admit(c);
+	c->awaits_turn = lock_must_wait(p, c);
 	if (!c->awaits_turn)
 		peer_send(p, &c->frame);
 	else if (!p->stream)
@@ -125,10 +122,10 @@ static void send_in_turn(struct peer *p, struct call *c)
  * Adds the call to the table and sends it. From here on only call_finish() ends it. Returns the
  * kernel's request if the call has entered the write-back queue.
  */
-static fuse_req_t submit_call(struct call *c, enum entry_kind kind)
+static fuse_req_t submit_call(struct call *c, bool may_enter)
 {
 	/* A process outside the job may have opened the file, so we go by the caller. */
-	const uint64_t writer = kind == ENTRY_WRITE ? caller_job(c->pid) : 0;
+	const uint64_t writer = may_enter ? caller_job(c->pid) : 0;
 	struct peer *p = c->peer;
 	fuse_req_t early = NULL;
 
@@ -148,7 +145,7 @@ static fuse_req_t submit_call(struct call *c, enum entry_kind kind)
 	c->busy = false;
 	if (c->interrupted)
 		watchdog_kick();
-	if (kind != ENTRY_NONE && queue_try_enter(c, kind))
+	if (may_enter && queue_try_enter(c))
 		early = steal_ptr(c->req);
 	if (early)
 		closes_begin_write(c->rec->id, writer);
@@ -159,7 +156,7 @@ static fuse_req_t submit_call(struct call *c, enum entry_kind kind)
 	return early;
 }
 
-static fuse_req_t begin_call(struct call *c, enum entry_kind kind, call_fn *done)
+static fuse_req_t begin_call(struct call *c, bool may_enter, call_fn *done)
 {
 	c->done = done;
 	if (c->out.failed) {
@@ -172,36 +169,20 @@ static fuse_req_t begin_call(struct call *c, enum entry_kind kind, call_fn *done
 	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
 	cached_file_call_begins(c);
-	order_call_begins(c);
-	return submit_call(c, kind);
+	return submit_call(c, may_enter);
 }
 
 void call_send(struct call *c, call_fn *done)
 {
-	(void)begin_call(c, ENTRY_NONE, done);
+	(void)begin_call(c, false, done);
 }
 
 fuse_req_t call_send_early(struct call *c, call_fn *done)
 {
-	fuse_req_t req = begin_call(c, ENTRY_WRITE, done);
+	fuse_req_t req = begin_call(c, true, done);
 
 	if (req)
 		FAIL_POINT("mfs/behind");
-	return req;
-}
-
-fuse_req_t call_send_logged(struct call *c, struct job_log *l, call_fn *done)
-{
-	fuse_req_t req;
-
-	if (l) {
-		c->log = l;
-		l->refs++;
-		queue_await_room(c);
-	}
-	req = begin_call(c, l ? ENTRY_LOGGED : ENTRY_NONE, done);
-	if (req)
-		FAIL_POINT("mfs/record");
 	return req;
 }
 
@@ -227,7 +208,7 @@ uint64_t call_park_again(struct call *c)
 	/* A resent call stays marked as resent: the previous server may have carried it out. */
 	c->frame.was_sent = c->h.flags & MFS_FLAG_RESENT;
 	c->h.xid = xid;
-	(void)submit_call(c, ENTRY_NONE);
+	(void)submit_call(c, false);
 	return xid;
 }
 
@@ -260,7 +241,8 @@ void call_unpark(struct peer *p, uint64_t xid, int err)
 
 /* ------------------------------------------------------------------ ending */
 
-void calls_send_waiting(struct peer *p)
+/* Sends the calls whose turn has come. Needs the peer's lock. */
+static void calls_send_waiting(struct peer *p)
 {
 	struct call *c, *next;
 
@@ -275,27 +257,13 @@ void calls_send_waiting(struct peer *p)
 
 static void end_entry(struct call *c, const struct result *r)
 {
-	const bool is_applied = queue_judge(c, r), is_logged = c->h.flags & MFS_FLAG_RECORD;
-
-	/* This may close the file at home, where the next command may be about to execute it. */
-	file_unpinp(&c->pinned);
-	if (is_logged)
-		FAIL_POINT("mfs/settle");
-	else
-		closes_end_write(c->rec->id);
+	queue_judge(c, r);
+	closes_end_write(c->rec->id);
 	pthread_mutex_lock(&c->peer->lock);
-	queue_leave(c, is_applied);
-	if (is_logged)
-		calls_send_waiting(c->peer);
+	queue_leave(c);
 	pthread_mutex_unlock(&c->peer->lock);
 	if (c->parked_xid)
 		call_unpark(c->peer, c->parked_xid, EALREADY);
-	if (!is_logged || !c->log || !c->log->holds_other_peers)
-		return;
-	for (struct peer *p = peer_next(NULL); p; p = peer_next(p)) {
-		LOCK_SCOPE(&p->lock);
-		calls_send_waiting(p);
-	}
 }
 
 static void retire_call(struct call *c)

@@ -8,7 +8,6 @@
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_SENDING_H
 
 #include "mfsfuse/client/inodes/calls.h"
-#include "mfsfuse/client/write_back/job_logs.h"
 
 /* Answers any request of the kernel with @err, and frees a call that was not sent. */
 void call_refuse(struct call *c, int err);
@@ -18,12 +17,10 @@ void call_refuse(struct call *c, int err);
  */
 void call_send(struct call *c, call_fn *done);
 /*
- * These are like call_send(). If the call enters the write-back queue, they return the kernel's
- * request, which the caller must answer. The first is for a WRITE with MFS_FLAG_BEHIND, the second
- * for a change of the job with the log @l, which may be NULL.
+ * Like call_send(), for a WRITE with MFS_FLAG_BEHIND. If it enters the write-back queue, this
+ * returns the kernel's request, which the caller must answer.
  */
 fuse_req_t call_send_early(struct call *c, call_fn *done);
-fuse_req_t call_send_logged(struct call *c, struct job_log *l, call_fn *done);
 void call_free(struct call *c);
 /*
  * Adds the call to the peer's table without sending it, and returns its xid. A parked call can be
@@ -34,8 +31,6 @@ uint64_t call_park(struct call *c, call_fn *done);
 uint64_t call_park_again(struct call *c);
 /* Sends the parked call, or ends it with @err if nonzero. The call may have ended already. */
 void call_unpark(struct peer *p, uint64_t xid, int err);
-/* Sends the calls whose turn has come. Needs the peer's lock. */
-void calls_send_waiting(struct peer *p);
 /* Ends a call that has left the peer's table. Called by the peers' threads and the watchdog. */
 void call_finish(struct call *c, int err, const struct mfs_hdr *h, const uint8_t *body, size_t len);
 /* Answers the kernel with r->err, which may be 0. */

@@ -39,8 +39,7 @@ static void name_job(struct call *c, uint64_t job)
 
 struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room)
 {
-	const struct mfs_fh fh = inode_handle(i);
-	struct call *c = call_new_internal(i->peer, op, &fh, room);
+	struct call *c = call_new_internal(i->peer, op, &i->fh, room);
 
 	if (!c) {
 		if (req)
@@ -78,9 +77,8 @@ void call_set_file(struct call *c, struct file *f)
 	}
 	/* The kernel's own write-back has no caller: act as the user who opened the file. */
 	if (c->pid == 0) {
-		c->job = f->rec->job;
 		if (mfs_op_is_change(c->h.op))
-			name_job(c, c->job);
+			name_job(c, f->rec->job);
 		c->h.uid = f->uid;
 		c->h.gid = f->gid;
 	}

@@ -29,7 +29,7 @@ struct call {
 	bool in_calls;
 	bool busy;           /* a thread is submitting or finishing it: others leave it alone */
 	bool parked;         /* in the table, but unsent until call_unpark() */
-	bool awaits_turn;    /* unsent for now: see lock_must_wait() and order_admit() */
+	bool awaits_turn;    /* unsent for now: see lock_must_wait() */
 	bool must_arrive;    /* send it even if the caller stops waiting */
 	bool is_undo;        /* undoes a lock whose caller stopped waiting */
 	bool waits_for_lock; /* any signal interrupts it */
@@ -40,9 +40,6 @@ struct call {
 	uint64_t start;     /* milliseconds */
 	fuse_req_t req;     /* NULL: no kernel request waits (any more) */
 	pid_t pid;
-	uint64_t job;        /* for a call without a pid: the job that has opened its file */
-	struct job_log *log; /* that it is an entry of, or must follow; a counted reference */
-	uint64_t log_mark;
 	call_fn *done;
 
 	/* Context for done(). call_free() releases the references. */

@@ -22,8 +22,6 @@
 #include "mfsfuse/client/inodes/kernel_cache.h"
 
 #define ARRIVING_MS 1500u
-#define UNBORN_TYPE 0xff /* FILEID_INVALID of the kernel */
-#define TWIN 2u          /* in fh.barred: a second inode for one file */
 
 struct inode_key {
 	struct peer *peer;
@@ -549,57 +547,6 @@ bool inode_is_dir(const struct inode *i)
 	return S_ISDIR(i->attr.mode);
 }
 
-/* ------------------------------------------------------------------ unborn files */
-
-struct mfs_fh inode_unborn_handle(uint64_t mount, uint64_t file)
-{
-	struct mfs_fh fh = {
-		.mount = mount, .kind = MFS_FH_HANDLE, .len = sizeof(file), .type = UNBORN_TYPE};
-
-	memcpy(fh.data, &file, sizeof(file));
-	return fh;
-}
-
-bool inode_handle_is_unborn(const struct mfs_fh *fh)
-{
-	return fh->kind == MFS_FH_HANDLE && fh->type == UNBORN_TYPE;
-}
-
-/* The record's type comes last: a crash before that leaves the file unborn. */
-static void set_handle(struct mfs_fh *fh, const struct mfs_fh *real, bool is_twin)
-{
-	fh->len = real->len;
-	fh->barred = is_twin ? TWIN : 0;
-	memcpy(fh->data, real->data, sizeof(fh->data));
-	atomic_signal_fence(memory_order_release);
-	fh->type = real->type;
-}
-
-bool inode_give_handle(struct inode *i, const struct mfs_attr *a)
-{
-	bool is_twin;
-
-	LOCK_SCOPE(&i->peer->grants_lock);
-	LOCK_SCOPE(&i->peer->lock);
-	LOCK_SCOPE(&lock);
-	HASH_DELETE(by_key, by_key, i);
-	is_twin = find_key(i->peer, &a->fh);
-	set_handle(&i->fh, &a->fh, is_twin);
-	set_handle(&i->rec->fh, &a->fh, is_twin);
-	HASH_ADD_KEYPTR(by_key, by_key, &i->peer, KEY_LEN, i);
-	if (!i->by_key.tbl)
-		abort(); /* the next process restores the table */
-	grants_identify(&i->grants, is_twin);
-	update_attr_locked(i, a, false, false);
-	return !is_twin;
-}
-
-struct mfs_fh inode_handle(const struct inode *i)
-{
-	LOCK_SCOPE(&lock);
-	return i->fh;
-}
-
 /* ------------------------------------------------------------------ after a restart */
 
 /* Restores an inode, assuming nothing about the validity of its cached contents. */
@@ -627,7 +574,6 @@ static int restore_inode(void *data)
 		return -ENOMEM;
 	}
 	grants_init(&i->grants, &i->peer->term);
-	grants_identify(&i->grants, rec->fh.barred == TWIN);
 	place_restore(i);
 	return 0;
 }

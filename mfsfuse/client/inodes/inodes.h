@@ -65,7 +65,6 @@ struct inode {
 	char *target;                /* of a symbolic link */
 	struct stamp target_stamp;   /* of a pinned link, when it had that target */
 	struct file *files;          /* those in the peer's table */
-	struct file *logged;         /* the file whose entries are all of its changes; or NULL */
 	struct file *reader;         /* see sealed/readers.h; or NULL */
 	unsigned int flocks_closing; /* closed files whose flock the server may still hold */
 
@@ -179,13 +178,6 @@ void inode_locks_over(struct inode *i, unsigned int locks);
 void inode_ref_kernel(struct inode *i);
 /* Returns the peer's "/", with references as in inode_learn(). */
 struct inode *inode_of_peer(struct peer *p);
-/* An unborn file (ops/new_files.h) has such a handle, which names nothing at the server. */
-struct mfs_fh inode_unborn_handle(uint64_t mount, uint64_t file);
-bool inode_handle_is_unborn(const struct mfs_fh *fh);
-/* Gives it its real one. False if another inode has that too; this one then caches nothing. */
-bool inode_give_handle(struct inode *i, const struct mfs_attr *a);
-/* Returns i->fh. Only its kind and mount can be read without this, if the file may be unborn. */
-struct mfs_fh inode_handle(const struct inode *i);
 /* Returns the attributes as last seen. */
 struct mfs_attr inode_attr(struct inode *i);
 bool inode_is_dir(const struct inode *i);

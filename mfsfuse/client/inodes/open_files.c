@@ -111,8 +111,7 @@ static struct file *file_by_handle(uint64_t handle)
 	const uint32_t number = (uint32_t)handle;
 	const struct file_rec *rec = number ? state_at(STATE_FILES, number - 1) : NULL;
 
-	if (!rec || rec->released || rec->role == FILE_LOGGED_CLOSED || !rec->id ||
-	    (uint32_t)(rec->id >> 1) != handle >> 32)
+	if (!rec || rec->released || !rec->id || (uint32_t)(rec->id >> 1) != handle >> 32)
 		return NULL;
 	return rec->file;
 }

@@ -11,14 +11,11 @@
 
 enum file_role {
 	FILE_OF_KERNEL,
-	/* The kernel knows none of these three (sealed/implied_files.h). */
+	/* The kernel knows none of the others (sealed/implied_files.h). */
 	FILE_READER,      /* stands for all programs that have the inode open */
 	FILE_WRITER,      /* serves a burst of writes */
 	FILE_DESCRIPTION, /* holds the locks of one open file description */
-	/* The kernel holds one pin of such a file, which ends with its last (ops/new_files.h). */
-	FILE_LOGGED,
-	FILE_LOGGED_CLOSED, /* only in its record: the kernel has released it */
-	FILE_LISTER,        /* see sealed/listers.h */
+	FILE_LISTER = 6,  /* see sealed/listers.h; the saved state has these numbers */
 };
 
 struct file {
@@ -30,7 +27,6 @@ struct file {
 	uint64_t job;      /* as in its record, unless it was restored */
 	bool dir;
 	uint8_t role;               /* enum file_role */
-	struct job_log *log;        /* a counted reference, or NULL */
 	atomic_uint pins;           /* threads and calls that use a file with a role */
 	bool no_maps, maps_counted; /* see cache/refused_mappings.h */
 	bool has_held_maps;
@@ -57,8 +53,6 @@ struct file {
 	pid_t lister;              /* the thread whose lister it is */
 	bool is_listing_granted;   /* a recall would drop all that it has listed */
 	bool closing;              /* implied_close_if() has it in its list */
-	bool is_unborn;            /* see ops/new_files.h */
-	uint64_t logged_size;      /* valid while it is inode->logged */
 	bool was_missed;           /* the last check found no user */
 	struct file *next_closing;
 	struct file *prev, *next; /* in inode->files */

@@ -36,7 +36,6 @@ void unsynced_note(const struct call *c)
 	case MFS_OP_MKDIR:
 	case MFS_OP_SYMLINK:
 	case MFS_OP_UNLINK:
-	case MFS_OP_REMOVE:
 	case MFS_OP_RMDIR:
 	case MFS_OP_CREATE:
 	case MFS_OP_WRITE:

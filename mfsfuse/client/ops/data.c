@@ -26,7 +26,6 @@
 #include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/ops/duplicate_reads.h"
 #include "mfsfuse/client/ops/early_writes.h"
-#include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/shared_pages.h"
 
 /* A write up to this size costs us little more than its thread costs the user. */
@@ -250,12 +249,10 @@ void client_copy(fuse_req_t req, fuse_ino_t ino_in, off_t off_in, struct fuse_fi
 	if (!c)
 		return;
 	/*
-	 * The kernel then reads and writes, which takes no round trip between two own files. After
-	 * a copy here, it would discard what a mapping has meanwhile stored in the first or last
-	 * page.
+	 * The kernel then reads and writes. After a copy here, it would discard what a mapping has
+	 * meanwhile stored in the first or last page.
 	 */
-	if (to->peer != c->peer || file_is_local(to) || is_mappable_by_others(to) ||
-	    (file_is_own(to) && file_is_own(c->file))) {
+	if (to->peer != c->peer || file_is_local(to) || is_mappable_by_others(to)) {
 		call_refuse(c, EXDEV);
 		return;
 	}

@@ -3,6 +3,7 @@
 #include "mfsfuse/client/ops/early_writes.h"
 
 #include <errno.h>
+#include <fcntl.h>
 
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -11,13 +12,12 @@
 #include "mfsfuse/client/dispatch/local_opens.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/write_errors.h"
-#include "mfsfuse/client/ops/new_files.h"
-#include "mfsfuse/client/ops/own_files.h"
-#include "mfsfuse/client/write_back/job_logs.h"
 #include "mfsfuse/client/write_back/queue.h"
 
 /* A program that pauses longer between writes gains nothing, so others see its writes at once. */
 #define BURST_MS TEST_NUMBER("mfs/burst-ms", 5)
+/* A program that opens a file with these flags wants to wait. */
+#define WAITING_FLAGS (O_SYNC | O_DSYNC | O_DIRECT)
 
 void early_writes_ask(struct call *c, int flags)
 {
@@ -46,20 +46,9 @@ bool early_write_intercept(fuse_req_t req, struct file *f, size_t size)
 	return is_queued || err;
 }
 
-/* True if the caller's log takes writes to this file. */
-static bool check_logged(struct call *c, int flags)
+/* Sets the call's flags, and says whether it may enter the queue. */
+static bool prepare_entry(struct call *c, int flags)
 {
-	struct file *f = c->file;
-	_cleanup_log_ struct job_log *l = f->log ? job_log_of_caller(c->req, c->peer) : NULL;
-
-	return l && l == f->log && !(flags & WAITING_FLAGS) &&
-	       (file_is_own(f) || new_file_prepare(c, l, NULL));
-}
-
-/* Sets the call's flags, and says as what it may enter the queue. */
-static enum entry_kind choose_entry(struct call *c, int flags)
-{
-	const bool is_logged = check_logged(c, flags);
 	const uint64_t burst_ms = BURST_MS;
 	const struct file *f = c->file;
 	bool is_granted, is_burst;
@@ -68,30 +57,26 @@ static enum entry_kind choose_entry(struct call *c, int flags)
 	is_granted = grants_allow_early_write(&f->inode->grants, f->id);
 	is_burst = (uint64_t)clock_ms() <= f->wrote_ms + burst_ms;
 	/* Home would recall an idle grant, and the cached file with it. */
-	if (is_granted || (is_logged ? f->is_unborn : is_burst))
+	if (is_granted || is_burst)
 		early_writes_ask(c, flags);
-	if (is_logged)
-		return ENTRY_LOGGED;
 	if (!is_burst || !is_granted || f->local || !(c->h.flags & MFS_FLAG_WANTS_WRITES))
-		return ENTRY_NONE;
+		return false;
 	c->h.flags |= MFS_FLAG_BEHIND;
-	return ENTRY_WRITE;
+	return true;
 }
 
 void early_write_send(struct call *c, int flags, call_fn *done)
 {
-	const enum entry_kind kind = choose_entry(c, flags);
 	const size_t size = c->size;
 	const pid_t pid = c->pid;
 	struct peer *p = c->peer;
 	fuse_req_t req;
 
-	if (kind == ENTRY_NONE) {
+	if (!prepare_entry(c, flags)) {
 		local_call(c, done);
 		return;
 	}
-	req = kind == ENTRY_LOGGED ? call_send_logged(c, c->file->log, done)
-				   : call_send_early(c, done);
+	req = call_send_early(c, done);
 	if (req) {
 		fuse_reply_write(req, size);
 		usage_count(pid, p, 0, size);
@@ -106,7 +91,7 @@ void early_write_ended(const struct call *c, const struct result *r)
 	f = file_find(c->peer, c->h.file);
 	if (f)
 		grants_take_writes(&f->inode->grants, result_grants(c, r), f->id);
-	if (f && (c->req || c->h.flags & MFS_FLAG_RECORD))
+	if (f && c->req)
 		f->wrote_ms = (uint64_t)clock_ms();
 	queue_time_write(c);
 }

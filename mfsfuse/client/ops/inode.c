@@ -18,7 +18,6 @@
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/attributes.h"
 #include "mfsfuse/client/inodes/denied_names.h"
-#include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/root.h"
 
 /* ------------------------------------------------------------------ answers */
@@ -259,8 +258,7 @@ void client_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int to_set,
 		.mtime_ns = (uint32_t)st->st_mtim.tv_nsec,
 	};
 	mfs_put_setattr(&c->out, &s);
-	if (!own_file_setattr(c, &s))
-		call_send(c, done_attr);
+	call_send(c, done_attr);
 }
 
 /* ------------------------------------------------------------------ the rest */
@@ -293,16 +291,13 @@ void client_access(fuse_req_t req, fuse_ino_t ino, int mask)
 	if (!c)
 		return;
 	c->h.a = (uint64_t)(mask & 7);
-	if (deleg_may_write_dir(c) && (!(mask & R_OK) || deleg_may_access(i, c->h.uid, R_OK)))
-		call_refuse(c, 0);
-	else
-		call_send(c, done_access);
+	call_send(c, done_access);
 }
 
 /* Repeats a call about a deleted inode for its directory or, if that is gone too, for "/". */
 static bool ask_again_above(struct call *c)
 {
-	const struct mfs_fh own = inode_handle(c->inode);
+	const struct mfs_fh own = c->inode->fh;
 	_cleanup_inode_ struct inode *dir =
 		mfs_fh_equal(&c->h.node, &own) ? inode_parent(c->inode) : NULL;
 	struct call *again = c->h.node.kind == MFS_FH_ROOT ? NULL : call_again(c);

@@ -24,7 +24,6 @@
 #include "mfsfuse/client/ops/named_pipes.h"
 #include "mfsfuse/client/ops/root.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
-#include "mfsfuse/client/write_back/job_logs.h"
 
 /*
  * Fifos and sockets are local to the node where they are used: the kernel opens them without asking
@@ -199,7 +198,6 @@ static bool lookup_dots(fuse_req_t req, struct inode *dir, const char *name)
 void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	_cleanup_inode_ struct inode *dir = inode_get(parent);
-	_cleanup_log_ struct job_log *log = NULL;
 	struct call *c;
 	int err;
 
@@ -222,9 +220,8 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	}
 	if (lookup_dots(req, dir, name) || name_cache_answer(req, dir, name))
 		return;
-	log = job_log_of_caller(req, dir->peer);
 	if ((dir->fh.kind == MFS_FH_EMPTY && !dir->fh.type && !mfs_may_be_in_empty(name)) ||
-	    known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid, log)) {
+	    known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid)) {
 		fuse_reply_err(req, ENOENT);
 		return;
 	}
@@ -232,8 +229,6 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (!c)
 		return;
 	pack_raw(&c->out, name, strlen(name));
-	if (log)
-		c->h.flags |= MFS_FLAG_HAS_LOG;
 	stat_ahead_send(c, done_lookup);
 }
 

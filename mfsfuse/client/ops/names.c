@@ -14,7 +14,6 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/lookup.h"
-#include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/symlink.h"
 
 /* Creates a call about a name in a peer's directory. On failure, answers @req and returns NULL. */
@@ -68,16 +67,15 @@ static void done_removed(struct call *c, struct result *r)
 	if (!r->err) {
 		inode_name_deleted(c->inode->id, c->name);
 		deleg_take_name(c, r, 0, false);
-		(void)deleg_take_parent(c, *r);
 	}
 	done_err(c, r);
 }
 
 void client_unlink(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
-	struct call *c = dir_call(req, MFS_OP_UNLINK, parent, name, MFS_FH_SIZE + MFS_NAME_MAX);
+	struct call *c = dir_call(req, MFS_OP_UNLINK, parent, name, MFS_NAME_MAX);
 
-	if (!c || own_file_unlink(c, done_removed))
+	if (!c)
 		return;
 	pack_raw(&c->out, name, strlen(name));
 	send_removal(c, c->inode, name, done_removed);
@@ -120,7 +118,7 @@ void client_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent, const char *
 		return;
 	inode_ref(i);
 	c->inode2 = i;
-	c->h.node = inode_handle(i);
+	c->h.node = i->fh;
 	c->h.file = file_hint(i);
 	mfs_put_fh(&c->out, &dir->fh);
 	mfs_put_string(&c->out, name, strlen(name));

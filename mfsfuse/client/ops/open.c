@@ -19,7 +19,6 @@
 #include "mfsfuse/client/cache/delegations.h"
 #include "mfsfuse/client/cache/kept_pages.h"
 #include "mfsfuse/client/cache/kernel_size.h"
-#include "mfsfuse/client/cache/known_directories.h"
 #include "mfsfuse/client/cache/name_grants.h"
 #include "mfsfuse/client/cache/refused_mappings.h"
 #include "mfsfuse/client/dispatch/file_lifetime.h"
@@ -29,8 +28,6 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/denied_names.h"
 #include "mfsfuse/client/ops/early_writes.h"
-#include "mfsfuse/client/ops/new_files.h"
-#include "mfsfuse/client/ops/own_files.h"
 #include "mfsfuse/client/ops/stat_ahead.h"
 
 #define APPENDER_RETURNS_MS 60000 /* as ">>log" in a loop does */
@@ -61,8 +58,7 @@ static bool follows_writer(const struct file *f)
 		return true;
 	LOCK_SCOPE(&f->peer->lock);
 	for (const struct file *o = f->inode->files; o; o = o->next)
-		if ((o->flags & O_ACCMODE) != O_RDONLY && bypasses_page_cache(o) && !o->released &&
-		    o->role != FILE_LOGGED)
+		if ((o->flags & O_ACCMODE) != O_RDONLY && bypasses_page_cache(o) && !o->released)
 			return true;
 	return false;
 }
@@ -206,7 +202,6 @@ static void done_create(struct call *c, struct result *r)
 	_cleanup_inode_ struct inode *i = NULL;
 	struct fuse_entry_param e = {.generation = 1};
 	struct mfs_attr a;
-	struct call *listing;
 	bool known = false;
 
 	/* On an error, the kernel's cached entry for the name stays as it is. */
@@ -230,14 +225,8 @@ static void done_create(struct call *c, struct result *r)
 	inode_update(i, &a, true);
 	deleg_take_file(c->file, (struct grant_reply){0}, &a);
 	early_writes_begin(c->file, result_grants(c, r));
-	if (!known) {
+	if (!known)
 		cached_file_take(c, r, i, &a);
-		new_file_created(c, r);
-	}
-	deleg_take_dir_write(c, r);
-	listing = deleg_take_parent(c, *r) ? known_dir_count(c) : NULL;
-	if (listing)
-		call_send(listing, known_dir_take_listing);
 	e.ino = i->id;
 	attr_to_stat(&a, &e.attr);
 	kernel_size_lower(i, a.size);
@@ -276,7 +265,8 @@ static struct call *open_call(fuse_req_t req, enum mfs_op op, fuse_ino_t ino, co
 	return c;
 }
 
-void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi)
+/* Answers with a file of the peer's table, so that the kernel drops its pages. */
+static void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi)
 {
 	fi.fh = file_handle(f);
 	if (!f->dir) {
@@ -285,7 +275,7 @@ void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi)
 		maps_open_again(f, &fi);
 	}
 	if (fuse_reply_open(req, &fi) == -ENOENT)
-		file_release(f);
+		file_close(f);
 }
 
 /*
@@ -298,10 +288,7 @@ static bool answer_restored(fuse_req_t req, struct inode *i, struct fuse_file_in
 
 	if (!f || f->inode != i)
 		return false;
-	if (f->role == FILE_LOGGED)
-		own_file_finish_open(req, f, fi);
-	else
-		file_answer_open(req, f, *fi);
+	file_answer_open(req, f, *fi);
 	return true;
 }
 
@@ -312,8 +299,7 @@ void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (i && i->peer && answer_restored(req, i, fi))
 		return;
-	if (denied_answer(req, ino) ||
-	    (i && i->peer && (local_open(req, i, fi) || own_file_open(req, i, fi))))
+	if (denied_answer(req, ino) || (i && i->peer && local_open(req, i, fi)))
 		return;
 	c = open_call(req, MFS_OP_OPEN, ino, NULL, fi);
 	if (!c)
@@ -331,7 +317,7 @@ void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t m
 {
 	struct call *c;
 
-	if (new_file_create_again(req, parent, fi) || denied_answer(req, parent))
+	if (denied_answer(req, parent))
 		return;
 	if (strlen(name) > MFS_NAME_MAX) {
 		fuse_reply_err(req, ENAMETOOLONG);
@@ -343,8 +329,7 @@ void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t m
 	c->h.b = mode;
 	pack_raw(&c->out, name, strlen(name));
 	early_writes_ask(c, fi->flags);
-	if (!new_file_create(c))
-		call_send(c, done_create);
+	call_send(c, done_create);
 }
 
 void client_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode, struct fuse_file_info *fi)
@@ -392,7 +377,7 @@ void client_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 
 	if (f) {
 		kept_pages_opened(f);
-		file_release(f);
+		file_close(f);
 	} else {
 		maps_close_plain(ino, fi);
 	}

@@ -5,8 +5,6 @@
 
 #include "mfsfuse/client/inodes/open_files.h"
 
-/* Answers an OPEN with a file of the peer's table, so that the kernel drops its pages. */
-void file_answer_open(fuse_req_t req, struct file *f, struct fuse_file_info fi);
 void client_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void client_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 		   struct fuse_file_info *fi);

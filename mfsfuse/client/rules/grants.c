@@ -15,7 +15,6 @@ static const uint64_t ended_by[GRANT_KINDS] = {
 	[GRANT_STAT] = MFS_RECALL_ATTR | MFS_RECALL_ALL,
 	[GRANT_SEARCH] = MFS_RECALL_ALL,
 	[GRANT_ALL_NAMES] = MFS_RECALL_ATTR | MFS_RECALL_ALL,
-	[GRANT_DIR_WRITE] = MFS_RECALL_ALL,
 	[GRANT_WRITES] = MFS_RECALL_ATTR | MFS_RECALL_ALL,
 	[GRANT_CACHED_FILE] = MFS_RECALL_ATTR | MFS_RECALL_ALL,
 };
@@ -66,12 +65,6 @@ void grants_forget(struct grants *g)
 	g->term->unknown_recall = MAX(g->term->unknown_recall, g->last_recall);
 }
 
-void grants_identify(struct grants *g, bool is_twin)
-{
-	g->last_recall = g->term->unknown_recall;
-	g->is_barred = is_twin;
-}
-
 void grants_recall(struct grants *g, uint64_t what, uint64_t number)
 {
 	g->last_recall = number;
@@ -97,7 +90,7 @@ void grants_reset_recalls(struct grants *g)
 
 bool grants_are_current(const struct grants *g, uint64_t age)
 {
-	return g->term->is_on && age >= g->term->min_age && age >= g->last_recall && !g->is_barred;
+	return g->term->is_on && age >= g->term->min_age && age >= g->last_recall;
 }
 
 bool grants_have_held(const struct grants *g, enum grant_kind kind)
@@ -136,11 +129,6 @@ void grants_note_dir_change(struct grants *dir)
 bool grants_cover_dir_attr(const struct grants *dir, struct grant_reply r)
 {
 	return covers(dir, r, MFS_GRANT_ATTR);
-}
-
-bool grants_cover_parent(const struct grants *dir, struct grant_reply r)
-{
-	return covers(dir, r, MFS_GRANT_PARENT);
 }
 
 /* The kernel revalidates a name without the directory's lock. */
@@ -183,10 +171,10 @@ bool grants_take_search(struct grants *dir, struct grant_reply r)
 }
 
 /* The changes of one directory run one at a time, so the reply to the last shows them all. */
-static bool take_entries(struct grants *dir, struct grant_reply r, const struct mfs_attr *a,
-			 bool is_change)
+bool grants_take_dir_attr(struct grants *dir, struct grant_reply r, const struct mfs_attr *a,
+			  bool is_change)
 {
-	if (dir->term->dir_changes_in_flight)
+	if (!grants_cover_dir_attr(dir, r) || dir->term->dir_changes_in_flight)
 		return false;
 	if (!is_change && r.dir_changes != dir->term->dir_changes)
 		return false;
@@ -197,52 +185,12 @@ static bool take_entries(struct grants *dir, struct grant_reply r, const struct 
 	return true;
 }
 
-bool grants_take_dir_attr(struct grants *dir, struct grant_reply r, const struct mfs_attr *a,
-			  bool is_change)
-{
-	return grants_cover_dir_attr(dir, r) && take_entries(dir, r, a, is_change);
-}
-
-bool grants_take_parent(struct grants *dir, struct grant_reply r, const struct mfs_attr *a)
-{
-	if (!grants_cover_parent(dir, r))
-		return false;
-	r.bits = 0; /* the others are about the file */
-	return take_entries(dir, r, a, true);
-}
-
 bool grants_take_empty(struct grants *dir, struct grant_reply r)
 {
 	if (!covers(dir, r, MFS_GRANT_EMPTY))
 		return false;
 	begin(dir, GRANT_ALL_NAMES, NEVER);
 	return true;
-}
-
-bool grants_take_all_names(struct grants *dir)
-{
-	if (!grants_hold(dir, GRANT_CONTENTS))
-		return false;
-	begin(dir, GRANT_ALL_NAMES, NEVER);
-	return true;
-}
-
-bool grants_take_dir_write(struct grants *dir, struct grant_reply r, uint32_t uid, uint32_t gid,
-			   struct grant_clock clock)
-{
-	if (!covers(dir, r, MFS_GRANT_WRITABLE))
-		return false;
-	begin(dir, GRANT_DIR_WRITE, r.asked_ms + clock.brief_ms);
-	dir->writer_uid = uid;
-	dir->writer_gid = gid;
-	return true;
-}
-
-bool grants_allow_dir_write(const struct grants *dir, uint32_t uid, uint32_t gid,
-			    struct grant_clock clock)
-{
-	return grants_hold_now(dir, GRANT_DIR_WRITE, clock) && dir->writer_uid == uid &&
-	       dir->writer_gid == gid;
 }
 
 /* ------------------------------------------------------------------ attributes and contents */
@@ -369,16 +317,6 @@ bool grants_rule_out_capabilities(const struct grants *g, struct grant_clock clo
 }
 
 /* ------------------------------------------------------------------ writing */
-
-bool grant_reply_is_sole(struct grant_reply r)
-{
-	return r.bits & MFS_GRANT_SOLE;
-}
-
-bool grant_reply_has_room(struct grant_reply r)
-{
-	return r.bits & MFS_GRANT_RECORDS;
-}
 
 void grants_take_writes(struct grants *g, struct grant_reply r, uint64_t file)
 {

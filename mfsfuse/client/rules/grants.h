@@ -35,7 +35,6 @@ enum grant_kind {
 	GRANT_STAT,        /* only the attributes of a file or link */
 	GRANT_SEARCH,      /* everybody may search the directory */
 	GRANT_ALL_NAMES,   /* nobody else has added a name to it (cache/known_directories.h) */
-	GRANT_DIR_WRITE,   /* one user may create and remove files in it */
 	GRANT_WRITES,      /* the writes of one open file may be answered early */
 	GRANT_CACHED_FILE, /* only we change the file (own_changes.h) */
 	GRANT_KINDS,
@@ -45,7 +44,6 @@ enum grant_kind {
 struct grants {
 	struct grant_term *term;
 	uint64_t last_recall;
-	bool is_barred; /* recalls go to another inode for the same file, so nothing is granted */
 	struct {
 		uint64_t term; /* its number + 1; 0: recalled, or never granted */
 		uint64_t until_ms;
@@ -60,8 +58,7 @@ struct grants {
 	uint64_t writing_file;           /* that has GRANT_WRITES */
 	struct own_changes *own_changes; /* or NULL */
 
-	bool may_list; /* with GRANT_SEARCH: everybody may read the directory too */
-	uint32_t writer_uid, writer_gid;
+	bool may_list;        /* with GRANT_SEARCH: everybody may read the directory too */
 	uint64_t dir_changes; /* the term's, at our last change of this directory */
 	uint64_t dir_grants;  /* counts its new grants of GRANT_CONTENTS */
 };
@@ -76,7 +73,7 @@ struct grant_reply {
 struct grant_clock {
 	uint64_t now_ms;
 	uint64_t stat_ms;  /* for which GRANT_STAT lasts */
-	uint64_t brief_ms; /* the same for GRANT_CACHED_FILE and GRANT_DIR_WRITE */
+	uint64_t brief_ms; /* the same for GRANT_CACHED_FILE */
 };
 
 #define GRANT_CONTENTS_MS 3600000u /* for which the kernel may cache what only a recall ends */
@@ -91,8 +88,6 @@ void grant_term_end(struct grant_term *t);
 /* Call these when an inode becomes known, and when it is forgotten. */
 void grants_init(struct grants *g, struct grant_term *t);
 void grants_forget(struct grants *g);
-/* Notes that an inode has got its handle only now. @is_twin: another inode has that too. */
-void grants_identify(struct grants *g, bool is_twin);
 /* @what is enum mfs_recall. */
 void grants_recall(struct grants *g, uint64_t what, uint64_t number);
 void grant_term_recall_unknown(struct grant_term *t, uint64_t number);
@@ -116,9 +111,8 @@ bool grants_note_closed(struct grants *g, uint64_t file, struct grant_clock cloc
 /* ------------------------------------------------------------------ replies */
 
 bool grants_are_current(const struct grants *g, uint64_t age);
-/* True if the reply also has the attributes of the directory itself, or of the request's. */
+/* True if the reply also has the attributes of the directory itself. */
 bool grants_cover_dir_attr(const struct grants *dir, struct grant_reply r);
-bool grants_cover_parent(const struct grants *dir, struct grant_reply r);
 /* Says for whom the reply's name may be cached. A LOOKUP can overlap our changes; no other can. */
 enum name_grant grants_cover_name(const struct grants *dir, struct grant_reply r, bool is_lookup);
 /* True if the reply to a RENAME grants the new name, with @to_bits, as it does the old one. */
@@ -128,10 +122,6 @@ bool grants_cover_rename(const struct grants *from, const struct grants *to, str
 bool grants_keep_listing(const struct grants *dir, struct grant_reply r, uint64_t term);
 /* Returns what a listing grants for one of its entries. */
 struct grant_reply grant_reply_of_entry(struct grant_reply listing, enum mfs_listed_kind kind);
-/* For the reply to a CREATE: nobody else uses the file; early changes are unlikely to fail there.
- */
-bool grant_reply_is_sole(struct grant_reply r);
-bool grant_reply_has_room(struct grant_reply r);
 
 /* These store a grant, and return false if the reply has none that counts. */
 bool grants_take_contents(struct grants *g, struct grant_reply r, const struct mfs_attr *a);
@@ -141,12 +131,7 @@ bool grants_take_search(struct grants *dir, struct grant_reply r);
 /* @is_change says that the request has changed a directory. */
 bool grants_take_dir_attr(struct grants *dir, struct grant_reply r, const struct mfs_attr *a,
 			  bool is_change);
-bool grants_take_parent(struct grants *dir, struct grant_reply r, const struct mfs_attr *a);
 bool grants_take_empty(struct grants *dir, struct grant_reply r);
-/* The same for a directory whose entries are granted, and that we are about to list. */
-bool grants_take_all_names(struct grants *dir);
-bool grants_take_dir_write(struct grants *dir, struct grant_reply r, uint32_t uid, uint32_t gid,
-			   struct grant_clock clock);
 /* The reply to each CREATE or WRITE renews or ends this grant. */
 void grants_take_writes(struct grants *g, struct grant_reply r, uint64_t file);
 /* These two are for own_changes.c. */
@@ -171,11 +156,5 @@ bool grants_rule_out_xattrs(const struct grants *g, struct grant_clock clock);
 /* For a file. */
 bool grants_rule_out_capabilities(const struct grants *g, struct grant_clock clock);
 bool grants_allow_early_write(const struct grants *g, uint64_t file);
-/*
- * A job that has just created a file in the directory has shown that its user may write there.
- * Groups and the immutable flag change without a recall, so this lasts only briefly.
- */
-bool grants_allow_dir_write(const struct grants *dir, uint32_t uid, uint32_t gid,
-			    struct grant_clock clock);
 
 #endif

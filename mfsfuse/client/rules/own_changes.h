@@ -6,9 +6,6 @@
  *
  * The grant ends if we cannot know the result: after an error, after a kind of change that we do
  * not follow, or if two changes are under way whose order is open.
- *
- * The file is a job's *own* while nobody else uses it and we know its size. We then know what home
- * will answer, so the job's changes may enter the write-back queue.
  */
 #ifndef MOSIX_MFSFUSE_CLIENT_RULES_OWN_CHANGES_H
 #define MOSIX_MFSFUSE_CLIENT_RULES_OWN_CHANGES_H
@@ -16,14 +13,11 @@
 #include "mfsfuse/client/rules/grants.h"
 
 struct own_changes {
-	uint64_t version;                   /* rises when a change begins or ends */
-	unsigned int changes;               /* calls under way; `attr` is valid without any */
-	unsigned int appends, mode_changes; /* those of them of these kinds */
-	uint64_t unordered; /* the version of the one that a later call could overtake, or 0 */
-	uint64_t owner;     /* the job, while nobody else uses the file; or 0 */
-	bool is_on_exec_mount;
-	bool has_size; /* the file has never exceeded MFS_MIRROR_BYTES */
-	uint64_t size; /* after the changes under way */
+	uint64_t version;     /* rises when a change begins or ends */
+	unsigned int changes; /* calls under way; `attr` is valid without any */
+	uint64_t unordered;   /* the version of the one that a later call could overtake, or 0 */
+	bool has_size;        /* the file has never exceeded MFS_MIRROR_BYTES */
+	uint64_t size;        /* after the changes under way */
 	struct mfs_attr attr;
 };
 
@@ -33,15 +27,15 @@ enum own_effect { OWN_NO_EFFECT, OWN_LOOK, OWN_CHANGE, OWN_UNKNOWN_CHANGE };
 /* What a call does to the file. */
 struct own_call {
 	enum own_effect effect;
-	bool is_write, is_append, sets_mode, sets_size;
+	bool is_write, is_append, sets_size;
 	uint64_t offset, len; /* of a write */
 	uint64_t size;
 	uint64_t version; /* the file's when the call was sent; 0: it was not cached */
 };
 
-/* Takes the grant from the reply to the CREATE of @job. *@state is used until the grant ends. */
+/* Takes the grant from the reply to a CREATE. *@state is used until the grant ends. */
 bool own_changes_begin(struct grants *g, struct own_changes *state, struct grant_reply r,
-		       const struct mfs_attr *a, uint64_t job, struct grant_clock clock);
+		       const struct mfs_attr *a, struct grant_clock clock);
 /*
  * These two return false if the caller must call grants_end_cached_file(). The first is for a call
  * with an effect that is about to be sent, and gives an append its offset. The second is for its
@@ -52,21 +46,10 @@ bool own_changes_note_result(struct grants *g, const struct own_call *c, struct 
 			     const struct mfs_attr *a, struct grant_clock clock);
 /* Notes that the change is answered early, so that the server runs later requests after it. */
 void own_changes_note_ordered(struct grants *g, const struct own_call *c);
-/* Notes that the server is asked to open the file, after which others may use it. */
-void own_changes_disown(struct grants *g);
 
 /* Returns for how long own_changes->attr may be used and cached, or 0. */
 uint64_t own_changes_attr_ms(const struct grants *g, struct grant_clock clock);
 /* True if the file has the bytes that our changes have given it. */
 bool own_changes_allow_read(const struct grants *g, struct grant_clock clock);
-bool own_changes_are_of(const struct grants *g, uint64_t job, struct grant_clock clock);
-/* These are true if home is known to allow that for an own file. */
-bool own_changes_allow_access(const struct grants *g, uint32_t uid, int mask,
-			      struct grant_clock clock);
-bool own_changes_allow_open(const struct grants *g, uint64_t job, int flags,
-			    struct grant_clock clock);
-/* True if the change @c, or with NULL the file's removal, may be answered early. */
-bool own_changes_allow_early(const struct grants *g, const struct own_call *c, uint64_t job,
-			     uint32_t uid, struct grant_clock clock);
 
 #endif

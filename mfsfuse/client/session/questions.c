@@ -101,6 +101,6 @@ void questions_catch_up(struct peer *p)
 			lock_notices_whole_pages(f->rec->job, f->inode);
 	for (const struct file *f = p->files; f; f = f->hh.next)
 		if (f->inode->writes_alone)
-			questions_take(p, &(struct mfs_hdr){.node = inode_handle(f->inode),
-							    .b = MFS_ASK_SHARE});
+			questions_take(p,
+				       &(struct mfs_hdr){.node = f->inode->fh, .b = MFS_ASK_SHARE});
 }

@@ -80,7 +80,7 @@ static int copy_files(struct peer *p, struct snapshot_list *ret)
 	HASH_ITER (hh, p->files, f, next) {
 		struct file_snapshot *a;
 
-		if (f->released || f->is_unborn || (!p->needs_reopen && !f->local))
+		if (f->released || (!p->needs_reopen && !f->local))
 			continue;
 		a = &ret->v[ret->count++];
 		a->id = f->id;

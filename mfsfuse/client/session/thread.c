@@ -31,7 +31,6 @@
 #include "mfsfuse/client/transport/connect.h"
 #include "mfsfuse/client/transport/inbox.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/write_back/queue.h"
 
 #define PING_MS 1500u
 #define RETRY_MS 500u
@@ -159,7 +158,6 @@ static void mark_resent(struct call *c)
 	c->h.flags |= MFS_FLAG_RESENT | MFS_FLAG_SAME_SESSION;
 	if (c->frame.first_session != c->peer->session_count)
 		c->h.flags &= (uint16_t)~MFS_FLAG_SAME_SESSION;
-	queue_prepare_resend(c);
 	mfs_hdr_pack(&c->h, c->frame.bytes);
 }
 
@@ -171,7 +169,7 @@ static void connection_up(struct peer *p, struct stream *s)
 	pthread_mutex_lock(&p->lock);
 	assert(!p->stream && !p->queue && !p->term.is_on);
 	p->stream = s;
-	p->broken = p->is_corked = false;
+	p->broken = false;
 	p->connect_failed = false;
 	HASH_ITER (hh, p->calls, c, next) {
 		if (c->busy || c->parked || c->awaits_turn)

@@ -27,7 +27,6 @@
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
 #include "mfsfuse/client/transport/outbox.h"
-#include "mfsfuse/client/write_back/ordering.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define CHANGE_MS 1000 /* for which a killed process waits for its change */
@@ -193,8 +192,6 @@ static void check_call(struct peer *p, struct call *c, uint64_t now, struct ende
 	}
 	if (c->interrupted && c->req && handle_interrupt(p, c))
 		err = EINTR;
-	else if (order_is_refused(c))
-		err = EIO;
 	else if (deadline && deadline <= now && !caller_is_at_home(c->pid, p->number))
 		err = EHOSTUNREACH;
 	if (err && e->count < BATCH)
@@ -212,8 +209,6 @@ static void check_peer(struct peer *p)
 	pthread_mutex_lock(&p->lock);
 	HASH_ITER (hh, p->calls, c, next)
 		check_call(p, c, now, &e);
-	if (p->stream)
-		calls_send_waiting(p);
 	pthread_mutex_unlock(&p->lock);
 	for (unsigned int i = 0; i < e.count; i++) {
 		if (e.list[i].call)

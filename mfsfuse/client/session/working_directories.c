@@ -226,7 +226,7 @@ static bool add_directory(pid_t pid, uint64_t job)
 	struct server_dirs *s = i ? find_server(i->peer) : NULL;
 	struct directory *d;
 
-	if (!s || !s->is_listed || inode_handle(i).kind == MFS_FH_ROOT ||
+	if (!s || !s->is_listed || i->fh.kind == MFS_FH_ROOT ||
 	    HASH_COUNT(s->dirs) == MFS_WORKING_DIRS_MAX)
 		return false;
 	HASH_FIND(hh, s->dirs, &i->id, sizeof(i->id), d);
@@ -235,7 +235,7 @@ static bool add_directory(pid_t pid, uint64_t job)
 	HASH_ADD_NEW(s->dirs, id, i->id, d);
 	if (!d)
 		return false;
-	d->fh = inode_handle(i);
+	d->fh = i->fh;
 	d->pid = pid;
 	d->is_of_home = !i->peer->view && i->peer->number == jobid_home(job);
 	return true;

@@ -9,12 +9,7 @@
 
 #include "common/clock.h"
 #include "common/net/stream.h"
-#include "common/net/tls_record.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/wire/sockets.h"
-/* With so many logged entries under way, further ones leave in batches, or when a reply comes. */
-#define GATHER_FROM_ENTRIES 4
-#define GATHERED_MAX 12
 
 /* Our own calls have odd xids; calls for the kernel use its request numbers, which are even. */
 static atomic_uint_fast64_t last_xid;
@@ -54,30 +49,6 @@ static bool write_frame(struct peer *p, struct frame *f)
 	return true;
 }
 
-static void send_gathered(struct peer *p)
-{
-	p->gathered = 0;
-	socket_cork(stream_fd(p->stream), &p->is_corked, false);
-}
-
-/*
- * Like write_frame(). A packet costs both nodes more than a small entry does. The server would
- * begin to read a larger one, and then wait for its corked end.
- */
-static bool write_or_gather(struct peer *p, struct frame *f)
-{
-	const bool gathers = f->may_linger && f->len <= TLS_CONTENT_MAX &&
-			     (p->is_corked || p->write_back.logged.count >= GATHER_FROM_ENTRIES);
-	bool is_written;
-
-	if (gathers)
-		socket_cork(stream_fd(p->stream), &p->is_corked, true);
-	is_written = write_frame(p, f);
-	if (!gathers || ++p->gathered == GATHERED_MAX)
-		send_gathered(p);
-	return is_written;
-}
-
 void peer_send(struct peer *p, struct frame *f)
 {
 	if (!p->stream) {
@@ -86,7 +57,7 @@ void peer_send(struct peer *p, struct frame *f)
 			free(f);
 		return;
 	}
-	if (!p->queue && write_or_gather(p, f)) {
+	if (!p->queue && write_frame(p, f)) {
 		mark_sent(p, f);
 		return;
 	}
@@ -95,7 +66,7 @@ void peer_send(struct peer *p, struct frame *f)
 	peer_kick(p);
 }
 
-static void flush_queue(struct peer *p)
+void outbox_flush(struct peer *p)
 {
 	while (p->queue && !p->broken) {
 		struct frame *f = p->queue;
@@ -106,12 +77,6 @@ static void flush_queue(struct peer *p)
 		f->is_queued = false;
 		mark_sent(p, f);
 	}
-}
-
-void outbox_flush(struct peer *p)
-{
-	flush_queue(p);
-	send_gathered(p);
 }
 
 void outbox_clear(struct peer *p)

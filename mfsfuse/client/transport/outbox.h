@@ -12,8 +12,7 @@ struct frame {
 	/* The peer's session_count when it was first sent; 0 if an earlier process sent it. */
 	uint64_t first_session;
 	bool was_sent, is_queued;
-	bool is_notice;  /* it has no reply, and the outbox frees it */
-	bool may_linger; /* nobody waits for it, so it may share a packet with later frames */
+	bool is_notice;            /* it has no reply, and the outbox frees it */
 	struct frame *prev, *next; /* in peer->queue */
 };
 
@@ -30,7 +29,7 @@ void peer_notify_with_body(struct peer *p, const struct mfs_hdr *h, const struct
 
 /* The rest is for the peer's thread, with the peer's lock. */
 
-/* Writes what the socket takes of the queue, and ends the wait of lingering frames. */
+/* Writes what the socket takes of the queue. */
 void outbox_flush(struct peer *p);
 /* Empties the queue of a connection that has ended. */
 void outbox_clear(struct peer *p);

@@ -131,7 +131,6 @@ static struct peer *peer_new(uint32_t number)
 	pthread_mutex_init(&p->grants_lock, NULL);
 	pthread_cond_init(&p->cond, NULL);
 	pthread_cond_init(&p->reopened, NULL);
-	pthread_cond_init(&p->write_back.has_shrunk, NULL);
 	p->wake_fd = -1;
 	return p;
 }

@@ -34,13 +34,10 @@ enum task_kind {
 
 /* A peer's entries in the write-back queue (write_back/queue.h). Needs the peer's lock. */
 struct write_back_queue {
-	struct queue_load {
-		unsigned int count;
-		size_t bytes;
-	} writes, logged;
+	unsigned int count;
+	size_t bytes;
 	size_t write_bytes_max; /* follows the speed of the link */
 	uint64_t early_writes;  /* counts all writes ever answered early */
-	pthread_cond_t has_shrunk;
 };
 
 struct peer {
@@ -89,8 +86,6 @@ struct peer {
 	struct stream *stream; /* NULL: not connected */
 	int wake_fd;           /* eventfd that wakes the peer's thread; -1: no thread yet */
 	bool broken;           /* the connection must be closed */
-	bool is_corked;
-	unsigned int gathered; /* frames behind that cork */
 	bool wanted;           /* a call or open file needs the connection */
 	bool connect_failed;   /* the last attempt to connect failed, and that was logged */
 	uint64_t connect_failed_since;

@@ -22,7 +22,7 @@ static bool is_far_below(uint64_t used, uint64_t margin, uint64_t soft, uint64_t
 	return (!soft || used + margin <= soft) && (!hard || used + margin <= hard);
 }
 
-static bool has_quota_room(int fd, int type, uint32_t id, unsigned int files)
+static bool has_quota_room(int fd, int type, uint32_t id)
 {
 	struct dqblk q;
 
@@ -31,7 +31,7 @@ static bool has_quota_room(int fd, int type, uint32_t id, unsigned int files)
 		return true; /* there is no such quota */
 	return is_far_below(q.dqb_curspace >> 10, FREE_KIB_MIN, q.dqb_bsoftlimit,
 			    q.dqb_bhardlimit) &&
-	       is_far_below(q.dqb_curinodes, files, q.dqb_isoftlimit, q.dqb_ihardlimit);
+	       is_far_below(q.dqb_curinodes, 0, q.dqb_isoftlimit, q.dqb_ihardlimit);
 }
 
 /* Their numbers lag behind the writes, so any of them counts as near its limit. */
@@ -48,13 +48,12 @@ static bool has_quota_groups(int fd)
 }
 
 /* statvfs() covers the quota of a project. */
-bool disk_has_room(int fd, unsigned int files)
+bool disk_has_room(int fd)
 {
 	struct statvfs v;
 	struct stat st;
 
 	return fstatvfs(fd, &v) == 0 && (uint64_t)v.f_bavail * v.f_frsize >> 10 >= FREE_KIB_MIN &&
-	       (!v.f_files || v.f_favail >= files) && fstat(fd, &st) == 0 &&
-	       has_quota_room(fd, USRQUOTA, st.st_uid, files) &&
-	       has_quota_room(fd, GRPQUOTA, st.st_gid, files) && !has_quota_groups(fd);
+	       fstat(fd, &st) == 0 && has_quota_room(fd, USRQUOTA, st.st_uid) &&
+	       has_quota_room(fd, GRPQUOTA, st.st_gid) && !has_quota_groups(fd);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tells whether a disk has so much room that a client may answer changes before they arrive. */
+/* Tells whether a disk has so much room that a client may answer writes before they arrive. */
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_DISK_ROOM_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_DISK_ROOM_H
 
@@ -7,8 +7,8 @@
 
 /*
  * True if the file system of @fd and the quotas of its owner, group and project have room for 256
- * MiB and @files more files. Needs the server's capabilities for the quota of another user.
+ * MiB. Needs the server's capabilities for the quota of another user.
  */
-bool disk_has_room(int fd, unsigned int files);
+bool disk_has_room(int fd);
 
 #endif

@@ -15,7 +15,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/nfs_files.h"
-#include "mfsfuse/server/delegation/mirrors.h"
 #include "mfsfuse/server/delegation/polling.h"
 
 /* Each object keeps an inode in the kernel's memory. */
@@ -164,36 +163,29 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 		good = read_candidate(s, &c);
 		pthread_mutex_lock(&deleg.lock);
 		h = hold_find(s, fh);
-		if (!h && good && s->delegating && !mirror_is_sole(&c.key))
+		if (!h && good && s->delegating)
 			h = hold_make(s, fh, &c);
 	}
-	return can_grant(h) && h->o->dir == dir && !h->writes && !h->is_sole ? h : NULL;
+	return can_grant(h) && h->o->dir == dir && !h->writes ? h : NULL;
 }
 
 /* ------------------------------------------------------------------ names */
 
-/* A job that creates or removes a file is likely to be the next to use that name. */
-static bool is_own_name(const struct request *rq, const struct hold *h)
-{
-	return rq->h.flags & MFS_FLAG_HAS_LOG && rq->h.op != MFS_OP_LOOKUP && !h->o->polled;
-}
-
 /* Returns the grants that are possible for names in the directory of @h. */
-static uint64_t name_grants(const struct request *rq, const struct hold *h)
+static uint64_t name_grants(const struct hold *h)
 {
-	if (!can_grant(h) || !h->o->dir ||
-	    (object_is_paused(h->o, rq->h.flags & MFS_FLAG_HAS_LOG) && !is_own_name(rq, h)))
+	if (!can_grant(h) || !h->o->dir || object_is_paused(h->o))
 		return 0;
 	if (h->all_may_search)
 		return MFS_GRANT_NAME | (h->all_may_list ? MFS_GRANT_LIST : 0);
 	return h->s->features & MFS_FEATURE_STAT ? MFS_GRANT_OWN : 0;
 }
 
-static uint64_t hold_grant_name(const struct request *rq, struct hold *h, const char *name)
+static uint64_t hold_grant_name(struct hold *h, const char *name)
 {
-	const uint64_t grants = name_grants(rq, h);
+	const uint64_t grants = name_grants(h);
 
-	if (!grants || (object_has_recent(h->o, name) && !is_own_name(rq, h)))
+	if (!grants || object_has_recent(h->o, name))
 		return 0;
 	nameset_add(&h->names, name);
 	if (!h->names.all)
@@ -210,7 +202,7 @@ uint64_t grant_name_in(const struct request *rq, const struct mfs_fh *fh, int di
 
 	if (!grant_begin(rq, rp))
 		return 0;
-	grants = hold_grant_name(rq, grant_hold(rq->s, fh, dir, true), name);
+	grants = hold_grant_name(grant_hold(rq->s, fh, dir, true), name);
 	pthread_mutex_unlock(&deleg.lock);
 	return grants;
 }
@@ -234,7 +226,7 @@ bool grant_listing(const struct request *rq, int dir, struct reply *rp)
 	/* Each entry would need a pin, which the client may never learn of and give back. */
 	if (rq->h.node.kind == MFS_FH_PIN || !grant_begin(rq, rp))
 		return false;
-	rp->h.b |= name_grants(rq, grant_hold(rq->s, &rq->h.node, dir, true));
+	rp->h.b |= name_grants(grant_hold(rq->s, &rq->h.node, dir, true));
 	pthread_mutex_unlock(&deleg.lock);
 	return rp->h.b;
 }
@@ -244,7 +236,7 @@ bool grant_listed(const struct request *rq, const char *name)
 {
 	LOCK_SCOPE(&deleg.lock);
 	return has_room_for_files(rq->s, SESSION_LISTED_MAX) &&
-	       hold_grant_name(rq, hold_find(rq->s, &rq->h.node), name);
+	       hold_grant_name(hold_find(rq->s, &rq->h.node), name);
 }
 
 /* ------------------------------------------------------------------ directories */
@@ -306,8 +298,7 @@ void grant_attr(const struct request *rq, int fd, struct reply *rp)
 
 	if (fstat(fd, &st) < 0 || !grant_begin(rq, rp))
 		return;
-	if (S_ISDIR(st.st_mode) &&
-	    (!is_recent_change(st.st_ctim.tv_sec) || is_lone_changer(rq->s, &rq->h.node)))
+	if (S_ISDIR(st.st_mode) && !is_recent_change(st.st_ctim.tv_sec))
 		hold_grant_attr(grant_hold(rq->s, &rq->h.node, fd, true), rp);
 	pthread_mutex_unlock(&deleg.lock);
 }

@@ -9,7 +9,6 @@
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
-#include "common/scope_lock.h"
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 
@@ -24,14 +23,13 @@ static void grant_period(struct hold *h, struct reply *rp)
 		DL_DELETE2(mirrors, h, mirror_prev, mirror_next);
 	h->mirror_until = (uint64_t)clock_ms() + MIRROR_MS;
 	DL_APPEND2(mirrors, h, mirror_prev, mirror_next);
-	rp->h.b |= MFS_GRANT_MIRROR | (h->is_sole ? MFS_GRANT_SOLE : 0);
+	rp->h.b |= MFS_GRANT_MIRROR;
 }
 
-/* The client has made further records by the time it learns of a recorded file. */
 void mirror_begin(const struct request *rq, struct hold *h, int fd, struct reply *rp)
 {
-	if (request_has_feature(rq, MFS_FEATURE_MIRROR) && !(rq->h.flags & MFS_FLAG_RECORD) &&
-	    h->fh.kind == MFS_FH_HANDLE && local_changes_watch(h->o, fd))
+	if (request_has_feature(rq, MFS_FEATURE_MIRROR) && h->fh.kind == MFS_FH_HANDLE &&
+	    local_changes_watch(h->o, fd))
 		grant_period(h, rp);
 }
 
@@ -48,71 +46,15 @@ bool mirror_renew(const struct request *rq, struct reply *rp)
 	return rp->h.b & MFS_GRANT_MIRROR;
 }
 
-void mirror_grant_sole(const struct request *rq, const struct mfs_fh *fh, struct reply *rp)
-{
-	_cleanup_fd_ int fd = mounts_open_detached(fh, O_PATH);
-	struct hold *h;
-
-	LOCK_SCOPE(&deleg.lock);
-	h = hold_find(rq->s, fh);
-	if (fd < 0 || !h || h->is_sole || !mirror_is_only_grant(h) || h->o->holds->next ||
-	    deleg.sole_files >= deleg.files_max / 2)
-		return;
-	h->is_sole = true;
-	h->sole_fd = steal_fd(&fd);
-	deleg.sole_files++;
-	rp->h.b |= MFS_GRANT_SOLE;
-}
-
-/* Returns the descriptor that has kept the file, or -1. */
-static int end_sole(struct hold *h)
-{
-	if (!h || !h->is_sole)
-		return -1;
-	h->is_sole = false;
-	deleg.sole_files--;
-	return h->sole_fd;
-}
-
-void mirror_end_sole(const struct request *rq)
-{
-	int fd;
-
-	pthread_mutex_lock(&deleg.lock);
-	fd = end_sole(hold_find(rq->s, &rq->h.node));
-	pthread_mutex_unlock(&deleg.lock);
-	fd_close(fd);
-}
-
-bool mirror_is_sole(const struct object_key *key)
-{
-	const struct object *o = object_find(key);
-
-	return o && o->holds && o->holds->is_sole;
-}
-
-void mirror_drop(struct session *s, const struct mfs_fh *fh)
-{
-	struct hold *h;
-
-	LOCK_SCOPE(&deleg.lock);
-	h = hold_find(s, fh);
-	if (h && h->mirror_until) {
-		mirror_end(h);
-		hold_release_unused(h);
-	}
-}
-
 void mirror_end(struct hold *h)
 {
-	_cleanup_fd_ int fd = end_sole(h);
+	_cleanup_fd_ int fd = -1;
 
 	if (!h->mirror_until)
 		return;
 	DL_DELETE2(mirrors, h, mirror_prev, mirror_next);
 	h->mirror_until = 0;
-	if (fd < 0)
-		fd = mounts_open_detached(&h->fh, O_PATH);
+	fd = mounts_open_detached(&h->fh, O_PATH);
 	if (fd >= 0)
 		behind_ungate_locked(fd);
 	pthread_cond_broadcast(&deleg.cond);

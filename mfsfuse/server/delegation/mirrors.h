@@ -14,20 +14,12 @@
  * carries it; the attributes for that reply must be read afterwards.
  */
 bool mirror_renew(const struct request *rq, struct reply *rp);
-/* Adds MFS_GRANT_SOLE to the reply that begins the mirror of @fh. */
-void mirror_grant_sole(const struct request *rq, const struct mfs_fh *fh, struct reply *rp);
-/* Ends that grant for the request's file. */
-void mirror_end_sole(const struct request *rq);
-/* Ends a mirror that its client has dropped, without a recall. */
-void mirror_drop(struct session *s, const struct mfs_fh *fh);
 
 /* The rest needs deleg.lock. */
 
 /* Adds the grant to the write grant @h of a new file, whose gate stays until both have ended. */
 void mirror_begin(const struct request *rq, struct hold *h, int fd, struct reply *rp);
 void mirror_end(struct hold *h);
-/* Records must wait for no recall, so nothing else is granted for such a file. */
-bool mirror_is_sole(const struct object_key *key);
 /* True if the hold has a mirror, and no grant that its client's own writes would make wrong. */
 bool mirror_is_only_grant(const struct hold *h);
 /* Recalls the mirrors that a local process waits for, or with @all every one. Ends expired ones. */

@@ -101,9 +101,6 @@ int mutation_begin(struct mutation *m, const struct request *rq, bool brief)
 	m->tid = gettid();
 	m->brief = brief;
 	LOCK_SCOPE(&deleg.lock);
-	/* The events of this thread's earlier writes and closes must not count as ours. */
-	if (deleg.sole_files)
-		local_changes_drain();
 	DL_APPEND(deleg.mutations, m);
 	m->begun = true;
 	while (mutation_must_wait(m)) {
@@ -173,7 +170,7 @@ static void wait_for_recalls(struct mutation *m)
 	/* Mutations that wait for this one may now have to fail with ESTALE. */
 	if (m->pending_recalls)
 		pthread_cond_broadcast(&deleg.cond);
-	/* The waits of many records in a row would add up to the deadline of a recall. */
+	/* The waits of many such changes in a row would add up to the deadline of a recall. */
 	if (s && m->brief && may_deadlock(m) &&
 	    s->recalls->deadline + DEADLOCK_MS <= begin + RECALL_MS)
 		return;

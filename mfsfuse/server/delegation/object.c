@@ -90,11 +90,9 @@ void object_pause_grants(struct object *o)
 	o->no_grants_until = (uint64_t)clock_ms() + grant_pause_ms();
 }
 
-bool object_is_paused(const struct object *o, bool for_log)
+bool object_is_paused(const struct object *o)
 {
-	const int sooner = for_log && !o->polled ? grant_pause_seconds() - calm_seconds() : 0;
-
-	return (uint64_t)clock_ms() + (uint64_t)sooner * 1000u < o->no_grants_until;
+	return (uint64_t)clock_ms() < o->no_grants_until;
 }
 
 /*

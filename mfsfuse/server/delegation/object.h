@@ -12,7 +12,6 @@
 #include "mfsfuse/server/changes/leases.h"
 #include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/server/delegation/delegations.h"
-#include "mfsfuse/server/delegation/lone_changers.h"
 #include "mfsfuse/server/sharing/running_programs.h"
 #include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/name_set.h"
@@ -39,7 +38,6 @@ struct object {
 	uint64_t no_grants_until;
 	struct nameset recent[2];
 	uint64_t recent_since;
-	struct changers changers;
 	struct polled *polled; /* see polling.h; such an object is never `marked` */
 	struct hold *holds;
 	UT_hash_handle hh, by_fd;
@@ -76,9 +74,7 @@ struct hold {
 	bool writes;           /* that file has MFS_GRANT_WRITES */
 	bool has_local_waiter; /* a local process waits for that grant or the mirror to end */
 	struct program_use *program; /* with `contents`: see running_programs.h; or NULL */
-	bool is_sole;
-	int sole_fd;                /* with is_sole: keeps the file (MFS_GRANT_SOLE) */
-	uint64_t writes_renewed_ms; /* last renewal of that grant, in milliseconds */
+	uint64_t writes_renewed_ms;  /* last renewal of that grant, in milliseconds */
 
 	struct hold *prev, *next;               /* in the object's list */
 	struct hold *until_prev, *until_next;   /* in deleg.expiring */
@@ -106,7 +102,6 @@ struct deleg {
 	uint64_t age; /* logical clock: advances with each change and recall */
 	struct object *objects, *by_fd;
 	unsigned int files, files_max; /* objects with a descriptor */
-	unsigned int sole_files;       /* holds with is_sole */
 	struct hold *expiring;         /* holds with stat_until, the earliest first */
 	struct hold *writing;          /* holds with MFS_GRANT_WRITES */
 	bool has_local_waiters;        /* a hold has got has_local_waiter since mirrors_recall() */
@@ -155,8 +150,7 @@ bool object_is_used(const struct object *o);
  * process has changed a granted name.
  */
 void object_pause_grants(struct object *o);
-/* The pause is shorter for a job with a log, which cannot hear of a change before its recall. */
-bool object_is_paused(const struct object *o, bool for_log);
+bool object_is_paused(const struct object *o);
 /* True if the inode has changed so lately that it is likely to change again. */
 bool is_recent_change(int64_t ctime);
 /* True if the name is known to have changed so recently that it is likely to change again. */

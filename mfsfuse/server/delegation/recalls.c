@@ -126,7 +126,6 @@ void object_recall(struct object *o, struct mutation *m)
 {
 	struct hold *h, *next;
 
-	lone_changer_note(o, m);
 	o->changed_age = ++deleg.age;
 	DL_FOREACH_SAFE (o->holds, h, next)
 		recall_all(h, waiting_mutation(h, m));
@@ -200,7 +199,6 @@ void object_name_changed(struct object *o, const char *name, struct mutation *m)
 {
 	struct hold *h, *next;
 
-	lone_changer_note(o, m);
 	/*
 	 * A local process made the change and does not wait for recalls. Make sure that its next
 	 * change finds nothing to recall.

@@ -113,10 +113,10 @@ void behind_ungate(int fd)
 
 /* ------------------------------------------------------------------ other clients */
 
-static bool may_have_early_changes(void)
+static bool may_have_early_writes(void)
 {
 	LOCK_SCOPE(&deleg.lock);
-	return deleg.writing || deleg.sole_files;
+	return deleg.writing;
 }
 
 /* Returns true if another client may change the file early, and recalls that right for @m. */
@@ -127,7 +127,7 @@ static bool check_other_writer(const struct request *rq, const struct object_key
 
 	LOCK_SCOPE(&deleg.lock);
 	h = find_gated_hold(key);
-	if (!h || h->s == rq->s || (!h->writes && !h->is_sole))
+	if (!h || h->s == rq->s || !h->writes)
 		return false;
 	if (m)
 		recall_all(h, m);
@@ -139,7 +139,7 @@ bool behind_flush_others(const struct request *rq, int fd)
 	_cleanup_mutation_ struct mutation m = {.begun = false};
 	struct object_key key;
 
-	if (!may_have_early_changes() || object_key(fd, &key) < 0 ||
+	if (!may_have_early_writes() || object_key(fd, &key) < 0 ||
 	    !check_other_writer(rq, &key, NULL))
 		return false;
 	(void)mutation_begin(&m, rq, false);
@@ -161,7 +161,7 @@ static bool can_grant_writes(const struct request *rq, int fd)
 	    mount.remote || mount.is_polled)
 		return false;
 	credentials_raise();
-	return disk_has_room(fd, 0);
+	return disk_has_room(fd);
 }
 
 /* True if nobody holds the file, or only @own with its mirror. */

@@ -336,9 +336,6 @@ int exports_check(const struct request *rq)
 	case MFS_OP_UNLINK:
 	case MFS_OP_RMDIR:
 		return check_name(rq, fh, &in, true, USE_WRITE);
-	case MFS_OP_REMOVE:
-		return unpack_raw(&in, MFS_FH_SIZE) ? check_name(rq, fh, &in, true, USE_WRITE)
-						    : -EINVAL;
 	case MFS_OP_SYMLINK:
 		return check_name(rq, fh, &in, false, USE_WRITE);
 	case MFS_OP_LINK:

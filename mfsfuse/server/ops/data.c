@@ -20,7 +20,6 @@
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/ops/handlers.h"
-#include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/session/attributes.h"
 #include "mfsfuse/server/session/connection.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
@@ -177,8 +176,7 @@ static bool check_overtaken(const struct request *rq, struct served_file *f)
 	const int64_t since_ms = f->written_ms + OVERTAKEN_MS;
 	struct stat st;
 
-	if (check_cut_off(rq->s, f) &&
-	    (rq->h.flags & (MFS_FLAG_BEHIND | MFS_FLAG_RECORD)) == MFS_FLAG_BEHIND && !f->appends &&
+	if (check_cut_off(rq->s, f) && rq->h.flags & MFS_FLAG_BEHIND && !f->appends &&
 	    now_ms > since_ms && fstat(f->fd, &st) == 0 && st.st_mtim.tv_sec >= 0 &&
 	    st.st_mtim.tv_sec <= now_ms / 1000 &&
 	    st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1000000 > since_ms)
@@ -239,7 +237,6 @@ int op_write(struct request *rq, struct reply *rp)
 	behind_grant(rq, file.f, rp);
 	if (mirror_renew(rq, rp))
 		(void)request_put_attr(rq, file.f->fd, rp);
-	records_check_room(rq, file.f->fd, rp);
 	return FAIL_POINT("mfsfuse/server/written");
 }
 

@@ -23,7 +23,6 @@ int op_mkdir(struct request *rq, struct reply *rp);
 int op_symlink(struct request *rq, struct reply *rp);
 int op_link(struct request *rq, struct reply *rp);
 int op_unlink(struct request *rq, struct reply *rp);
-int op_remove(struct request *rq, struct reply *rp);
 int op_rmdir(struct request *rq, struct reply *rp);
 int op_rename(struct request *rq, struct reply *rp);
 

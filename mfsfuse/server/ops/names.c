@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The server's operations that create, remove and rename directory entries: MKNOD, MKDIR, SYMLINK,
- * LINK, UNLINK, REMOVE, RMDIR and RENAME. They wait for the recalls that they cause (struct
+ * LINK, UNLINK, RMDIR and RENAME. They wait for the recalls that they cause (struct
  * mutation), and recognise a resent request that a previous server has already carried out.
  */
 #include <errno.h>
@@ -13,7 +13,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "mfsfuse/server/base/fds.h"
-#include "mfsfuse/server/delegation/mirrors.h"
+#include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/files/exports.h"
 #include "mfsfuse/server/files/handles.h"
 #include "mfsfuse/server/ops/handlers.h"
@@ -240,47 +240,6 @@ static int remove_name(struct request *rq, struct reply *rp, int flags)
 int op_unlink(struct request *rq, struct reply *rp)
 {
 	return remove_name(rq, rp, 0);
-}
-
-static bool has_links(int fd)
-{
-	struct stat st;
-
-	return fstat(fd, &st) < 0 || st.st_nlink;
-}
-
-/*
- * If another program has just deleted or replaced the file, the result is as if this request had
- * come first. That is not so if it has renamed the file.
- */
-int op_remove(struct request *rq, struct reply *rp)
-{
-	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL, file = INODE_FD_NULL;
-	_cleanup_mutation_ struct mutation m = {.begun = false};
-	struct unpacker in = {.data = rq->body, .len = rq->h.len};
-	char name[MFS_NAME_MAX + 1];
-	struct mfs_fh fh;
-	int r;
-
-	mfs_get_fh(&in, &fh);
-	r = in.failed ? -EINVAL : mfs_parse_name((const char *)in.data, in.len, name);
-	if (r == 0)
-		r = inode_fd_open_real(rq->s, &fh, -EISDIR, &file);
-	if (r < 0)
-		return r == -ESTALE ? 0 : r;
-	if (inode_fd_open_real(rq->s, &rq->h.node, -EROFS, &dir) < 0 ||
-	    !is_same_inode(file.fd, dir.fd, name))
-		return has_links(file.fd) && !rq->may_have_run ? -ENOENT : 0;
-	mirror_drop(rq->s, &fh);
-	grant_name(rq, dir.fd, name, rp);
-	r = request_become(rq);
-	if (r < 0)
-		return r;
-	(void)mutation_begin(&m, rq, true); /* no kernel can retry a record */
-	r = unlinkat(dir.fd, name, 0) < 0 ? -errno : 0;
-	mutation_end(&m);
-	lone_changer_grant(rq, dir.fd, rp);
-	return r == -ENOENT && !has_links(file.fd) ? 0 : r;
 }
 
 int op_rmdir(struct request *rq, struct reply *rp)

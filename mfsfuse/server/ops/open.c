@@ -22,7 +22,6 @@
 #include "mfsfuse/server/files/handles.h"
 #include "mfsfuse/server/locks/owners.h"
 #include "mfsfuse/server/ops/handlers.h"
-#include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/session/attributes.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
 #include "mfsfuse/server/sharing/mappers.h"
@@ -202,8 +201,6 @@ int op_open(struct request *rq, struct reply *rp)
 	int flags = open_flags(rq->h.a), r;
 	bool others;
 
-	/* This comes first: the grant would keep a file that has been replaced. */
-	mirror_end_sole(rq);
 	r = inode_fd_open_real(rq->s, &rq->h.node, -EISDIR, &node);
 	if (r < 0)
 		return r;
@@ -327,15 +324,15 @@ static bool was_made(const struct request *rq, int dir, const char *name)
 
 /*
  * Opens the file of a request that may have run, whatever its mode, which its owner could change
- * anyway. Later records may have filled it up to @size_max.
+ * anyway.
  */
-static int open_made(struct creation *c, int dir, const char *name, uint64_t size_max)
+static int open_made(struct creation *c, int dir, const char *name)
 {
 	_cleanup_fd_ int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	struct stat st;
 
 	if (fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode) || st.st_uid != c->rq->h.uid ||
-	    (uint64_t)st.st_size > size_max)
+	    st.st_size)
 		return -EEXIST;
 	c->existed = true;
 	mutation_end(&c->m);
@@ -353,13 +350,10 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 		return fd;
 	if (errno != EEXIST)
 		return -errno;
-	/* Later requests wait for a record, so it must not wait for a lease on somebody's file. */
-	if (rq->h.flags & MFS_FLAG_RECORD)
-		return rq->may_have_run ? open_made(c, dir, name, rq->h.c) : -EEXIST;
 	if (rq->h.a & O_EXCL && !was_made(rq, dir, name))
 		return -EEXIST;
 	if (~mode & (S_IRUSR | S_IWUSR) && was_made(rq, dir, name))
-		return open_made(c, dir, name, 0);
+		return open_made(c, dir, name);
 	return open_existing(c, dir, name);
 }
 
@@ -385,7 +379,6 @@ static int add_created_file(const struct creation *c, struct reply *rp, int dir,
 		a = now;
 	}
 	mfs_put_attr(&rp->out, &a);
-	records_grant(rq, dir, fd, &a.fh, rp);
 	return served_file_add(rq->s, rq->h.file, &a.fh,
 			       &(struct new_file){steal_fd(&owned), c->flags, steal_ptr(writer),
 						  may_map(rq, rp), rp->h.b, 0, rq->h.uid});
@@ -400,26 +393,19 @@ int op_create(struct request *rq, struct reply *rp)
 {
 	_cleanup_(creation_end) struct creation c = {.rq = rq, .flags = open_flags(rq->h.a)};
 	_cleanup_inode_fd_ struct inode_fd dir = INODE_FD_NULL;
-	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
-	const bool is_record = rq->h.flags & MFS_FLAG_RECORD;
 	char name[MFS_NAME_MAX + 1];
 	int fd, r;
 
-	/* The reply to its first run has left the cache. */
-	if (is_record && served_file_get(rq->s, rq->h.file, &file.f) == 0)
-		return request_put_attr(&(struct request){.h.node = file.f->node}, file.f->fd, rp);
 	r = request_name(rq, name);
 	if (r == 0)
 		r = inode_fd_open_real(rq->s, &rq->h.node, -EROFS, &dir);
 	if (r < 0)
 		return r;
-	/* No kernel can retry a record. */
-	if (!is_record)
-		mutation_dir(&c.m, dir.fd);
+	mutation_dir(&c.m, dir.fd);
 	grant_name(rq, dir.fd, name, rp);
 	r = request_become(rq);
 	if (r == 0)
-		r = mutation_begin(&c.m, rq, is_record);
+		r = mutation_begin(&c.m, rq, false);
 	if (r < 0)
 		return r;
 	umask((mode_t)(rq->h.umask & 0777));

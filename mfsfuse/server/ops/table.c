@@ -13,7 +13,6 @@
 #include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/inotify/file_events.h"
 #include "mfsfuse/server/ops/handlers.h"
-#include "mfsfuse/server/ops/records.h"
 #include "mfsfuse/server/ops/working_directories.h"
 #include "mfsfuse/server/session/cached_replies.h"
 #include "mfsfuse/server/session/fleeting_files.h"
@@ -59,7 +58,6 @@ static const struct {
 	[MFS_OP_SYMLINK] = {"symlink", op_symlink, ONCE},
 	[MFS_OP_LINK] = {"link", op_link, ONCE},
 	[MFS_OP_UNLINK] = {"unlink", op_unlink, ONCE},
-	[MFS_OP_REMOVE] = {"remove", op_remove, ONCE},
 	[MFS_OP_RMDIR] = {"rmdir", op_rmdir, ONCE},
 	[MFS_OP_RENAME] = {"rename", op_rename, ONCE},
 	[MFS_OP_OPEN] = {"open", op_open, ONCE | OPENS},
@@ -120,11 +118,9 @@ static int check_share(const struct request *rq)
 {
 	if (!(ops[rq->h.op].flags & OPENS))
 		return 0;
-	return file_shares_check(rq->h.uid,
-				 rq->h.op == MFS_OP_REOPEN || rq->h.flags & MFS_FLAG_RECORD);
+	return file_shares_check(rq->h.uid, rq->h.op == MFS_OP_REOPEN);
 }
 
-/* With this error, a record does not fail the log of the job's next copy there (records.h). */
 static int check_copy(const struct request *rq)
 {
 	if (!mfs_op_is_change(rq->h.op) || !rq->h.err)
@@ -172,12 +168,9 @@ int request_run(struct request *rq, struct reply *rp)
 	if (r == 0)
 		r = check_copy(rq);
 	if (r == 0)
-		r = record_check(rq);
-	if (r == 0)
 		r = check_share(rq);
 	if (r == 0)
 		r = ops[rq->h.op].run(rq, rp);
-	record_note(rq, rp, r);
 	if (!(ops[rq->h.op].flags & (NO_REPLY | NO_USER)))
 		deleg_catch_up(rq);
 	if (r == 0)

@@ -34,11 +34,8 @@ static const struct request *find_blocker(const struct request *rq)
 /* A large early write runs alone, so that the next can arrive while it runs. */
 bool order_may_extend_batch(const struct request *last)
 {
-	if (last->h.op == MFS_OP_RELEASE)
-		return last->h.node.kind == MFS_FH_HANDLE;
-	return last->h.flags & MFS_FLAG_BEHIND &&
-	       (last->h.flags & MFS_FLAG_RECORD || last->h.op == MFS_OP_REOPEN ||
-		(last->h.op == MFS_OP_WRITE && last->h.len <= SMALL_WRITE_BYTES));
+	return last->h.flags & MFS_FLAG_BEHIND && last->h.op == MFS_OP_WRITE &&
+	       last->h.len <= SMALL_WRITE_BYTES;
 }
 
 bool order_joins_batch(const struct request *last, const struct request *next)

@@ -62,8 +62,6 @@ struct session {
 	struct events *events; /* the client's inotify watches, or NULL (file_events.c) */
 	struct cached_reply *cached_replies; /* see cached_replies.h */
 	struct held_dirs *held_dirs;         /* see ops/working_directories.h; or NULL */
-	uint32_t failed_jobs[64];            /* see ops/records.h */
-	unsigned int failed_jobs_next;
 };
 
 /*

@@ -3,7 +3,6 @@ unit_tests += {
   'common_bulk_tls': [[], [dep_tls]],
   'common_cgroup': [[], [dep_common]],
   'common_cgroup_limits': [[], [dep_common]],
-  'common_change_log': [[], [dep_common]],
   'common_channel': [[], [dep_common]],
   'common_child': [[], [dep_common]],
   'common_cluster_key': [[], [dep_tls]],

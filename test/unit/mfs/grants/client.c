@@ -163,12 +163,6 @@ static bool kernel_forgets(int unused)
 	return true;
 }
 
-static void answer_early(struct model_call *c)
-{
-	c->is_early = true;
-	own_changes_note_ordered(grants, &c->own);
-}
-
 static bool program_writes(int is_early)
 {
 	struct model_call *c = send_request(SCENE_WRITER, WRITE, 1);
@@ -179,24 +173,20 @@ static bool program_writes(int is_early)
 	follow_own_call(c, (struct own_call){.effect = OWN_CHANGE, .is_write = true, .len = 1});
 	if (!is_early)
 		return true;
-	if (!grants_allow_early_write(grants, 1) &&
-	    !own_changes_allow_early(grants, &c->own, JOB, OWNER, read_clock()))
+	if (!grants_allow_early_write(grants, 1))
 		return false;
-	answer_early(c);
+	c->is_early = true;
+	own_changes_note_ordered(grants, &c->own);
 	return true;
 }
 
-static bool program_chmods(int is_early)
+static bool program_chmods(int unused)
 {
 	struct model_call *c = send_request(SCENE_WRITER, CHMOD, 1);
 
 	if (!c)
 		return false;
-	follow_own_call(c, (struct own_call){.effect = OWN_CHANGE, .sets_mode = true});
-	if (is_early && !own_changes_allow_early(grants, &c->own, JOB, OWNER, read_clock()))
-		return false;
-	if (is_early)
-		answer_early(c);
+	follow_own_call(c, (struct own_call){.effect = OWN_CHANGE});
 	return true;
 }
 
@@ -251,8 +241,6 @@ static void take_for_directory(const struct model_call *c, const struct mfs_attr
 	if (c->request == CREATE) {
 		grant_term_count_change(&self->term, false);
 		grants_note_dir_change(grants);
-		(void)grants_take_dir_write(grants, c->reply, OWNER, OWNER, read_clock());
-		(void)grants_take_parent(grants, c->reply, a);
 	}
 	self->has_name =
 		grants_cover_name(grants, c->reply, c->request == LOOKUP) != NAME_FOR_NOBODY;
@@ -368,8 +356,7 @@ const struct event events[] = {
 	{"the kernel forgets the inode", kernel_forgets, 0},
 	{"a program writes", program_writes, false},
 	{"a program writes without waiting", program_writes, true},
-	{"a program changes the mode", program_chmods, false},
-	{"a program changes the mode without waiting", program_chmods, true},
+	{"a program changes the mode", program_chmods, 0},
 	{"a program looks a name up", program_looks_up, 0},
 	{"a program creates that name", program_creates, 0},
 	{"time passes", time_passes, 0},
@@ -382,8 +369,7 @@ const struct event events[] = {
 
 void world_begin(enum scene scene, struct budget budget)
 {
-	const struct grant_reply created = {
-		.bits = MFS_GRANT_WRITES | MFS_GRANT_MIRROR | MFS_GRANT_SOLE, .age = 1};
+	const struct grant_reply created = {.bits = MFS_GRANT_WRITES | MFS_GRANT_MIRROR, .age = 1};
 	struct mfs_attr a;
 
 	memset(&w, 0, sizeof(w));
@@ -398,7 +384,7 @@ void world_begin(enum scene scene, struct budget budget)
 	w.server.holds = (struct holds){.writes = true, .cached_until = GRANT_TICKS};
 	grants_count_open(grants);
 	grants_take_writes(grants, created, 1);
-	(void)own_changes_begin(grants, &self->own_changes, created, &a, JOB, read_clock());
+	(void)own_changes_begin(grants, &self->own_changes, created, &a, read_clock());
 }
 
 /* ------------------------------------------------------------------ the truth */
@@ -423,8 +409,7 @@ static struct truth find_future(void)
 			if (!((all & ~done) >> n & 1) || c->follows & ~done)
 				continue;
 			done |= (uint8_t)(1u << n);
-			t.bytes = c->request == WRITE ? c->bytes : t.bytes;
-			t.is_private ^= c->request == CHMOD;
+			t.bytes = c->bytes;
 		}
 	}
 	return t;
@@ -454,12 +439,10 @@ static const char *check_writer(void)
 
 	if (grants_allow_early_write(grants, 1) && !w.server.holds.writes)
 		return "a write is answered early while others may use the file";
-	if (own_changes_are_of(grants, JOB, read_clock()) && w.now >= w.server.holds.cached_until)
-		return "a file counts as own while others may use it";
+	if (own_changes_allow_read(grants, read_clock()) && w.now >= w.server.holds.cached_until)
+		return "a file is cached while others may use it";
 	if (own_changes_allow_read(grants, read_clock()) && self->bytes != t.bytes)
 		return "a read gets wrong bytes";
-	if (t.is_private && own_changes_allow_open(grants, JOB, O_WRONLY, read_clock()))
-		return "a read-only file is opened for writing";
 	return NULL;
 }
 
@@ -471,10 +454,6 @@ static const char *check_directory(void)
 		return "a stale name is cached";
 	if (is_private && grants_hold(grants, GRANT_SEARCH))
 		return "everybody may search a private directory";
-	if (is_private && grants_allow_dir_write(grants, OWNER, OWNER, read_clock()))
-		return "a read-only directory counts as writable";
-	if (grants_allow_dir_write(grants, STRANGER, STRANGER, read_clock()))
-		return "a stranger may write in the directory";
 	return NULL;
 }
 

@@ -23,7 +23,6 @@ BUGS = [
     ("a recall of attributes leaves them", "grants.c", "[GRANT_STAT] = MFS_RECALL_ATTR | ", "[GRANT_STAT] = "),
     ("a recall leaves the right to write early", "grants.c", "[GRANT_WRITES] = MFS_RECALL_ATTR | MFS_RECALL_ALL,", ""),
     ("a recall leaves the right to search", "grants.c", "[GRANT_SEARCH] = MFS_RECALL_ALL,", ""),
-    ("a recall leaves the right to create files", "grants.c", "[GRANT_DIR_WRITE] = MFS_RECALL_ALL,", ""),
     ("a grant's time runs from its reply", "grants.c", "r.asked_ms + clock.stat_ms", "clock.now_ms + clock.stat_ms"),
     ("an expired reply replaces newer attributes", "grants.c", " || clock.now_ms >= until_ms", ""),
     ("a grant lasts a moment too long", "grants.c", "clock.now_ms < g->held", "clock.now_ms <= g->held"),
@@ -40,7 +39,6 @@ BUGS = [
     ("two writes in open order leave the bytes cached", "own_changes.c", "\tif (s->unordered)\n\t\treturn false;", ""),
     ("a read sees a write that may still fail", "own_changes.c", "s->has_size && !s->unordered", "s->has_size"),
     ("attributes are given out during a change", "own_changes.c", "s && !s->changes && ", "s && "),
-    ("an open overtakes a change of the mode", "own_changes.c", " || s->mode_changes)", ")"),
 ]
 
 

@@ -4,7 +4,6 @@
 
 #include "test/unit/mfs/grants/world.h"
 
-/* The mode of a job's own file takes away its owner's right to write. */
 struct mfs_attr attr_of(struct truth t)
 {
 	struct mfs_attr a = {.fh.kind = MFS_FH_HANDLE, .uid = OWNER, .ctime = t.version};
@@ -46,25 +45,17 @@ static uint64_t grant_to_writer(const struct model_call *c)
 	if (!c->renews || w.now >= w.server.holds.cached_until)
 		return bits;
 	w.server.holds.cached_until = w.now + GRANT_TICKS;
-	return bits | MFS_GRANT_MIRROR | MFS_GRANT_SOLE;
+	return bits | MFS_GRANT_MIRROR;
 }
 
 static uint64_t grant_in_directory(const struct model_call *c)
 {
-	uint64_t bits = 0;
-
-	if (c->request != LOOKUP)
+	if (c->request == GETATTR) {
 		w.server.holds.contents = true;
-	if (c->request == GETATTR)
 		return MFS_GRANT_ATTR;
-	if (c->request == CREATE && !w.server.truth.is_private) {
-		w.server.holds.dir_write = true;
-		bits = MFS_GRANT_WRITABLE;
 	}
-	if (c->request == CREATE)
-		bits |= MFS_GRANT_PARENT;
 	w.server.holds.search = true;
-	return bits | (w.server.truth.is_private ? MFS_GRANT_OWN : MFS_GRANT_NAME);
+	return w.server.truth.is_private ? MFS_GRANT_OWN : MFS_GRANT_NAME;
 }
 
 static void grant(struct model_call *c)

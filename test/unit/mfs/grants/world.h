@@ -15,7 +15,6 @@
 
 #define OWNER 1001
 #define STRANGER 1002
-#define JOB 7
 #define CALLS_MAX 4
 #define FILES_MAX 2
 #define GRANT_TICKS 2 /* for which all grants with a time limit last */
@@ -52,7 +51,7 @@ struct server {
 	uint8_t age;
 	bool is_delegating;
 	struct holds {
-		bool contents, search, writes, dir_write, renews_on_release;
+		bool contents, search, writes, renews_on_release;
 		uint8_t leased_file, stat_until, cached_until;
 	} holds;
 	struct recall {
