@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The hash of MFS_OP_HASHES. */
+/* Hashes a block of a file. */
 #ifndef MOSIX_MFSFUSE_WIRE_BLOCK_HASH_H
 #define MOSIX_MFSFUSE_WIRE_BLOCK_HASH_H
 
-#include "mfsfuse/wire/wire.h"
+#include <stddef.h>
+#include <stdint.h>
+
+#define MFS_HASH_SIZE 32u /* SHA-256 */
 
 void block_hash(const uint8_t *block, size_t len, uint8_t ret[MFS_HASH_SIZE]);
 

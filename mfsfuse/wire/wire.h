@@ -40,10 +40,7 @@
 #define MFS_XATTR_MAX 65536u    /* a value, or a list of names */
 #define MFS_DATA_MAX (1u << 20) /* of one READ, WRITE or READDIR */
 #define MFS_BODY_MAX (MFS_DATA_MAX + 4096u)
-#define MFS_RUN_HEAD 8u   /* before the data of each run in a PATCH */
-#define MFS_HASH_SIZE 32u /* SHA-256 */
-#define MFS_HASH_BLOCK (64u << 10)
-#define MFS_HASH_SPAN (4u << 20)
+#define MFS_RUN_HEAD 8u /* before the data of each run in a PATCH */
 #define MFS_LIST_MAX (MFS_DATA_MAX / 16)
 #define MFS_FIRST_BYTES_MAX (128u << 10)
 #define MFS_WORKING_DIRS_MAX 1024u
@@ -153,8 +150,6 @@ enum mfs_op {
 	/* Only older clients send these two, and go on after any error. */
 	MFS_OP_GET_PROFILE = 74, /* a: a hash of the user's program -> profile */
 	MFS_OP_ADD_PROFILE = 75, /* a: the same; profile */
-	/* Older servers return ENOSYS. */
-	MFS_OP_HASHES = 76, /* file, a: offset -> the hash of each block in MFS_HASH_SPAN bytes */
 
 	/* Only root may send it; older servers return ENOSYS. struct witness_request -> the same */
 	MFS_OP_WITNESS = 77,

@@ -121,12 +121,6 @@ void contents_resize(struct contents_key key, size_t len)
 		(void)resize_item(it, len);
 }
 
-bool contents_has(struct contents_key key)
-{
-	LOCK_SCOPE(&lock);
-	return find_item(key);
-}
-
 uint8_t *contents_read(struct contents_key key, uint64_t offset, size_t size, size_t *ret_len)
 {
 	const struct contents_item *it;

@@ -13,16 +13,13 @@
 #include "mfsfuse/client/inodes/inodes.h"
 
 enum contents_kind {
-	CONTENTS_CACHED_FILE,  /* the bytes of a file that we have created (cached_files.h) */
-	CONTENTS_FIRST_BYTES,  /* those that came with an OPEN; `index` is the open file */
-	CONTENTS_HASHES,       /* of the span with that index (ops/duplicate_reads.h) */
-	CONTENTS_NO_DUPLICATE, /* empty: this node has no such file of its own */
+	CONTENTS_CACHED_FILE, /* the bytes of a file that we have created (cached_files.h) */
+	CONTENTS_FIRST_BYTES, /* those that came with an OPEN; `index` is the open file */
 };
 
 struct contents_key {
 	struct inode *inode;
-	uint64_t kind;    /* enum contents_kind */
-	uint64_t version; /* 0, or grants_public_version() */
+	uint64_t kind; /* enum contents_kind */
 	uint64_t index;
 };
 
@@ -33,7 +30,6 @@ bool contents_put(struct contents_key key, const void *data, size_t len, int64_t
 /* These change an item, filling gaps with zeros. They remove it if they cannot. */
 void contents_write(struct contents_key key, uint64_t offset, const void *data, size_t len);
 void contents_resize(struct contents_key key, size_t len);
-bool contents_has(struct contents_key key);
 /* Returns a copy of up to @size bytes, which the caller must free, or NULL without the item. */
 uint8_t *contents_read(struct contents_key key, uint64_t offset, size_t size, size_t *ret_len);
 void contents_remove(struct contents_key key);

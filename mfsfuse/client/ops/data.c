@@ -24,7 +24,6 @@
 #include "mfsfuse/client/inodes/lock_table.h"
 #include "mfsfuse/client/inodes/unsynced.h"
 #include "mfsfuse/client/inodes/write_errors.h"
-#include "mfsfuse/client/ops/duplicate_reads.h"
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/shared_pages.h"
 
@@ -82,7 +81,7 @@ void client_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct 
 	if (cached) {
 		answer_read(c, cached, len);
 		call_free(c);
-	} else if (!duplicate_reads_take(c)) {
+	} else {
 		local_call(c, done_read);
 	}
 }

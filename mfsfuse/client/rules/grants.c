@@ -285,14 +285,6 @@ uint64_t grants_attr_ms(const struct grants *g, struct grant_clock clock)
 	return g->held[GRANT_STAT].until_ms - clock.now_ms;
 }
 
-/* That grant ends only by a recall, or with its term. */
-uint64_t grants_public_version(const struct grants *g)
-{
-	if (!grants_hold(g, GRANT_CONTENTS) || g->bits & MFS_GRANT_PRIVATE)
-		return 0;
-	return (g->held[GRANT_CONTENTS].term << 48) + g->last_recall;
-}
-
 bool grants_are_unleased(const struct grants *g)
 {
 	return g->bits & MFS_GRANT_UNLEASED;
@@ -301,7 +293,7 @@ bool grants_are_unleased(const struct grants *g)
 bool grants_rule_out_acl(const struct grants *g, bool is_dir)
 {
 	if (!is_dir)
-		return grants_public_version(g);
+		return grants_hold(g, GRANT_CONTENTS) && !(g->bits & MFS_GRANT_PRIVATE);
 	return grants_hold(g, GRANT_SEARCH) ||
 	       (grants_hold(g, GRANT_CONTENTS) && g->bits & MFS_GRANT_NO_ACL);
 }

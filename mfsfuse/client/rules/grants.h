@@ -147,8 +147,6 @@ bool grants_hold_now(const struct grants *g, enum grant_kind kind, struct grant_
 bool grants_have_held(const struct grants *g, enum grant_kind kind);
 /* Returns for how long g->attr may be used and cached; 0 if the server must be asked. */
 uint64_t grants_attr_ms(const struct grants *g, struct grant_clock clock);
-/* Identifies the granted bytes of a file that everybody may read. 0 if there are none. */
-uint64_t grants_public_version(const struct grants *g);
 /* True if the server does not keep the file, and so must hear of each open. */
 bool grants_are_unleased(const struct grants *g);
 bool grants_rule_out_acl(const struct grants *g, bool is_dir);

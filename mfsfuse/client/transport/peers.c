@@ -106,7 +106,7 @@ struct peer *peer_next(const struct peer *p)
  */
 static const unsigned int threads_max[TASK_KINDS] = {
 	[TASK_DELEG] = 12,    [TASK_PAGES] = 8,  [TASK_FIRST_PAGES] = 8, [TASK_RECOVER] = 1,
-	[TASK_QUESTIONS] = 4, [TASK_LOCKS] = 16, [TASK_DUPLICATES] = 8,  [TASK_SIZES] = 8,
+	[TASK_QUESTIONS] = 4, [TASK_LOCKS] = 16, [TASK_SIZES] = 8,
 };
 
 void peer_work(struct peer *p, enum task_kind kind, uid_t uid, struct task *t)

@@ -27,7 +27,6 @@ enum task_kind {
 	TASK_RECOVER,     /* looks up inodes that the server has lost */
 	TASK_QUESTIONS,   /* see questions.h */
 	TASK_LOCKS,       /* see sealed/locks.h */
-	TASK_DUPLICATES,  /* see ops/duplicates.h */
 	TASK_SIZES,       /* see cache/kernel_size.h */
 	TASK_KINDS,
 };

@@ -344,7 +344,6 @@ int exports_check(const struct request *rq)
 	/* These act on open files, which keep the access that they were opened with. */
 	case MFS_OP_RELEASE:
 	case MFS_OP_READ:
-	case MFS_OP_HASHES:
 	case MFS_OP_WRITE:
 	case MFS_OP_PATCH:
 	case MFS_OP_FSYNC:

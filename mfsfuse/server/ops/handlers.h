@@ -61,9 +61,8 @@ int op_flock(struct request *rq, struct reply *rp);
 int op_offer_locks(struct request *rq, struct reply *rp);
 int op_join_locks(struct request *rq, struct reply *rp);
 
-/* sharing.c and hashes.c */
+/* sharing.c */
 int op_uses(struct request *rq, struct reply *rp);
 int op_gather(struct request *rq, struct reply *rp);
-int op_hashes(struct request *rq, struct reply *rp);
 
 #endif

@@ -86,7 +86,6 @@ static const struct {
 	[MFS_OP_RECALLED] = {"recalled", op_recalled, NO_REPLY},
 	[MFS_OP_RETURN] = {"return", op_return, NO_REPLY},
 	[MFS_OP_EVENTS] = {"events", op_events, 0},
-	[MFS_OP_HASHES] = {"hashes", op_hashes, 0},
 	[MFS_OP_GETLK] = {"getlk", op_getlk, 0},
 	[MFS_OP_SETLK] = {"setlk", op_setlk, LOCKS},
 	[MFS_OP_FLOCK] = {"flock", op_flock, LOCKS},

@@ -14,6 +14,14 @@ static struct contents_key key_of(struct inode *i, uint64_t index)
 	return (struct contents_key){.inode = i, .index = index};
 }
 
+static bool has_item(struct contents_key key)
+{
+	size_t len;
+	_cleanup_free_ uint8_t *bytes = contents_read(key, 0, 1, &len);
+
+	return bytes;
+}
+
 static void assert_contents(struct contents_key key, uint64_t offset, const char *text, size_t len)
 {
 	size_t got = 0;
@@ -47,7 +55,7 @@ static void test_write_does_not_bring_an_item_back(void **state)
 {
 	contents_write(key_of(&one, 0), 0, "x", 1);
 	contents_resize(key_of(&one, 0), 1);
-	assert_false(contents_has(key_of(&one, 0)));
+	assert_false(has_item(key_of(&one, 0)));
 }
 
 static void test_drop_and_expiry_leave_other_items(void **state)
@@ -57,8 +65,8 @@ static void test_drop_and_expiry_leave_other_items(void **state)
 	assert_true(contents_put(key_of(&other, 0), "c", 1, CONTENTS_KEEP_FOREVER));
 	assert_true(contents_put(key_of(&other, 1), "d", 1, -1));
 	contents_drop(&one);
-	assert_false(contents_has(key_of(&one, 0)) || contents_has(key_of(&one, 1)));
-	assert_false(contents_has(key_of(&other, 1)));
+	assert_false(has_item(key_of(&one, 0)) || has_item(key_of(&one, 1)));
+	assert_false(has_item(key_of(&other, 1)));
 	contents_expire();
 	assert_contents(key_of(&other, 0), 0, "c", 1);
 }
@@ -70,11 +78,11 @@ static void test_oldest_items_make_room_but_not_the_one_that_grows(void **state)
 		assert_true(contents_put(key_of(&one, n), "", 0, CONTENTS_KEEP_FOREVER));
 		contents_resize(key_of(&one, n), MIB);
 	}
-	assert_true(contents_has(key_of(&one, 0)));
+	assert_true(has_item(key_of(&one, 0)));
 	contents_write(key_of(&other, 0), MIB - 1, "z", 1);
 	assert_contents(key_of(&other, 0), MIB - 1, "z", 1);
-	assert_false(contents_has(key_of(&one, 0)));
-	assert_true(contents_has(key_of(&one, 1)));
+	assert_false(has_item(key_of(&one, 0)));
+	assert_true(has_item(key_of(&one, 1)));
 }
 
 int main(void)

@@ -141,15 +141,6 @@ static bool program_closes(int file)
 	return !is_at_home || send_call(RELEASE, file);
 }
 
-static bool client_hashes(int unused)
-{
-	if (w.scene != SCENE_READER || !self->knows_inode || !grants_public_version(grants))
-		return false;
-	self->hashed.version = grants_public_version(grants);
-	self->hashed.bytes = w.server.truth.bytes;
-	return true;
-}
-
 /* A call about the inode has a reference to it, but a lookup has none. */
 static bool kernel_forgets(int unused)
 {
@@ -158,7 +149,6 @@ static bool kernel_forgets(int unused)
 	grants_forget(grants);
 	*grants = (struct grants){0};
 	self->knows_inode = false;
-	self->hashed.version = 0;
 	drop_kernel_attr();
 	return true;
 }
@@ -352,7 +342,6 @@ const struct event events[] = {
 	{"a program opens file 2", program_opens, 2},
 	{"a program closes file 1", program_closes, 1},
 	{"a program closes file 2", program_closes, 2},
-	{"the client keeps hashes", client_hashes, 0},
 	{"the kernel forgets the inode", kernel_forgets, 0},
 	{"a program writes", program_writes, false},
 	{"a program writes without waiting", program_writes, true},
@@ -425,11 +414,8 @@ static const char *check_reader(void)
 		return "pages are kept without a lease";
 	if (t->is_private && rights_allow_open(grants, false, STRANGER, O_RDONLY, read_clock()))
 		return "a stranger may open a private file";
-	if (t->is_private && grants_public_version(grants))
+	if (t->is_private && grants_rule_out_acl(grants, false))
 		return "a private file counts as public";
-	if (self->hashed.version && self->hashed.version == grants_public_version(grants) &&
-	    self->hashed.bytes != t->bytes)
-		return "stale hashes are used";
 	return NULL;
 }
 

@@ -29,7 +29,6 @@ BUGS = [
     ("an open file's attributes need no lease", "grants.c", "if (g->opens || ", "if ("),
     ("the kernel keeps attributes at an open without a lease", "grants.c", "return drops;", "return false;"),
     ("attributes outlive the lease of their open file", "grants.c", "g->renews_on_release && !g->opens", "true"),
-    ("hashes outlive a recall", "grants.c", " << 48) + g->last_recall", " << 48)"),
     ("our own change leaves a directory's attributes", "grants.c", "\tend(dir, GRANT_CONTENTS);", ""),
     ("a directory's attributes may predate our change", "grants.c",
      "!is_change && r.dir_changes != dir->term->dir_changes", "false"),

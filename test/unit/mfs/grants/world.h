@@ -73,10 +73,6 @@ struct client {
 	struct {
 		uint8_t version, until;
 	} kernel; /* its attributes */
-	struct {
-		uint64_t version;
-		uint8_t bytes;
-	} hashed; /* as for a duplicate */
 };
 
 /* What is left to try. */
