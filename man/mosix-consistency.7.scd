@@ -15,8 +15,6 @@ These rules are tested on ext4, XFS, btrfs, tmpfs and NFS 4, but not on ZFS, Cep
 
 # WHEN A CHANGE IS SEEN
 
-The setting *change_log* makes one exception to these rules; see *mosixd.conf*(5).
-
 *Contents.* A program that opens a file, on any node, sees all earlier writes. A program that
 already has the file open sees another program's *write*(2) as soon as that call has returned.
 
@@ -175,8 +173,7 @@ The link is cut, or the client is frozen
 
 The client crashes or loses power
 	Up to 8 MiB of the last writes to files that were still open may be lost. Files that were
-	closed are complete. With *change_log*, up to 48 changes and 1 MiB of a job's last new files
-	may be lost too, if nobody has heard from the job since.
+	closed are complete.
 
 The server crashes or loses power
 	Data that its kernel had not written to disk is lost, as it would be for a local program.

@@ -19,7 +19,8 @@ owner_first = yes
 ```
 
 Case does not matter in names or in words such as *yes*. You can also write *true*, *on* or *1* for *yes*, and
-*false*, *off* or *0* for *no*. Unknown sections and keys are errors.
+*false*, *off* or *0* for *no*. Unknown sections and keys are errors. The retired settings
+*change_log* and *late_pages* have no effect, and draw a warning.
 
 Sizes, times and rates may have a unit: _512M_ or _1.5 GiB_ (all powers of 1024); _500ms_, _1h30m_ or _1d_;
 _100M_ or _1 Gbit/s_; _50%_. A plain number is in the unit that is given below.
@@ -200,10 +201,6 @@ refuses users' jobs.
 	stops shrinking. The job's real downtime also includes saving and restoring its processes
 	and their memory. Default: 30.
 
-*late_pages* = *yes* | *no*
-	Has no effect, and is accepted for the files of earlier releases. A job always has all its
-	memory before it runs.
-
 # [FILES]
 
 *guard_opens* = *yes* | *no*
@@ -217,11 +214,6 @@ refuses users' jobs.
 	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
 	on other nodes, if their user can change nothing in that tree. The log names any file that
 	prevents this. See "Files away from home" in *mosix*(7). Default: *yes*.
-
-*change_log* = *yes* | *no*
-	With *yes*, this node's new jobs on other nodes go on before their new files have arrived
-	here. That is faster, but can get the job killed; see NEW FILES OF JOBS. With *no*, jobs
-	wait for this node when they create, close or remove a file. Default: *no*.
 
 *kernel_fixes* = *yes* | *no*
 	With *yes*, this node assumes that its kernel has the three fixes of FUSE that Linux 7.1.4
@@ -303,26 +295,6 @@ backend web
 
 *level* = *error* | *warning* | *info* | *debug*
 	The least severe level to log. *err* and *warn* are accepted too. Default: *info*.
-
-# NEW FILES OF JOBS
-
-With *change_log = yes*, a job that has started away from home may create, write, reopen and remove
-its small new files before its home knows. Use that only if no job shares the names of its new files
-with other programs. The changes arrive in order, usually within milliseconds, and before any of
-these takes effect:
-the job's later output, signals, locks, other changes of files, *fsync*(2), connections, moves and
-its exit status. So whoever hears from the job finds its files.
-
-A message can overtake the files if the job sends it with *sendmsg*(2) on an unconnected socket,
-or through a FIFO to another job on its node. Call *fsync*(2)
-first in such a program.
-
-If home cannot create, write or remove such a file, the job is killed. Nothing that it did afterwards takes
-effect, and *mosix-run* names the file and the error. That happens if another program creates the
-same name at that moment, or renames a file that the job removes. A full disk rarely causes it,
-because the job waits for home when less than 256 MiB is free.
-
-The job's node also caches the directories that only it has changed in the last two seconds.
 
 # SEE ALSO
 
