@@ -72,16 +72,13 @@ lib_deputy = static_library('deputy',
 dep_deputy = declare_dependency(link_with: lib_deputy, include_directories: root_inc,
   dependencies: [dep_cli, dep_link])
 
-lib_make = static_library('make', 'make/environment.c', 'make/recipe_line.c', include_directories: root_inc)
-dep_make = declare_dependency(link_with: lib_make, include_directories: root_inc)
-
 # The dynamic linker would take a tenth of a job's start, so the deputies are static where that is
 # possible. They have only their user's rights. Meson would add the shared libraries of these
 # archives, so they are named by their paths.
 static_protobuf = cc.find_library('protobuf-c', static: true, required: false)
-deputy_linkage = {'dependencies': [dep_make, dep_deputy]}
+deputy_linkage = {'dependencies': [dep_deputy]}
 if static_protobuf.found() and not sanitized and not fuzzing
-  archives = [lib_make, lib_deputy, lib_cli, lib_link, lib_common, lib_proto, lib_proto_gen]
+  archives = [lib_deputy, lib_cli, lib_link, lib_common, lib_proto, lib_proto_gen]
   static_args = ['-static-pie']
   foreach archive : archives
     static_args += archive.full_path()
@@ -174,23 +171,6 @@ mosixctl = executable('mosixctl',
 )
 install_subdir('web/page', install_dir: webdir, strip_directory: true)
 
-# Loaded into make, which has no sanitizer's runtime.
-shared_module('mosix-make', 'make/preload.c', 'make/environment.c', 'make/recipe_line.c',
-  name_prefix: '',
-  override_options: ['b_sanitize=none'],
-  c_args: ['-DMOSIX_LIBEXECDIR="@0@"'.format(libexecdir)],
-  include_directories: root_inc,
-  install: true,
-  install_dir: libexecdir,
-)
-
-executable('mosix-line', 'make/line_main.c',
-  include_directories: root_inc,
-  dependencies: [dep_make, dep_deputy],
-  install: true,
-  install_dir: libexecdir,
-)
-
 executable('mosix-deputy', 'deputy/main.c', 'deputy/after_split.c', 'deputy/ties.c',
   include_directories: root_inc,
   kwargs: deputy_linkage,
@@ -199,9 +179,8 @@ executable('mosix-deputy', 'deputy/main.c', 'deputy/after_split.c', 'deputy/ties
 )
 
 mosix_make = executable('mosix-make', 'make/main.c',
-  c_args: ['-DMOSIX_LIBEXECDIR="@0@"'.format(libexecdir)],
   include_directories: root_inc,
-  dependencies: [dep_make, dep_deputy],
+  dependencies: [dep_deputy],
   install: true,
 )
 

@@ -1,96 +1,60 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-make runs make so that the lines of its recipes become jobs. It checks that make is GNU
- * make, resolves --nodes, prepares the environment and executes make; preload.c and mosix-line
- * (line_main.c) do the rest. Without mosixd it warns and make runs at home, unless the user named
- * nodes.
+ * mosix-make runs make as "mosix-run --spread make" does, with two differences. What a recipe
+ * leaves in the background runs on. And where no such job can start, it executes plain make.
  */
 #include <argp.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/base/daemon_client.h"
-#include "cli/base/human.h"
 #include "cli/base/node_list.h"
-#include "cli/make/environment.h"
+#include "cli/base/queue_options.h"
 #include "cli/run/command/find_program.h"
-#include "cli/run/command/options.h"
+#include "cli/run/deputy.h"
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include "common/safe_text.h"
+#include "common/system/mountinfo.h"
 #include "common/version.h"
 #include "common/word_list.h"
 
-#define PRELOAD_LIBRARY MOSIX_LIBEXECDIR "/mosix-make.so"
-
 const char *argp_program_version = "mosix-make " MOSIX_VERSION;
 
-struct make_opts {
-	char *local; /* patterns, one per line */
-	const char *nodes;
-	bool verbose;
-};
+static const struct voice voice = {"mosix-make", NULL, false};
 
 /* These have no short form, which would clash with make's options. Only the usual -v has one. */
 enum { OPT_LOCAL = 0x100, OPT_NODES };
 
 static const struct argp_option options[] = {
-	{"local", OPT_LOCAL, "PATTERN", 0, "run lines that match PATTERN at home (repeatable)", 0},
 	{"nodes", OPT_NODES, "NODES", 0, "use these nodes only, like n1,3-5", 0},
-	{"verbose", 'v', NULL, 0, "say on standard error where each line runs", 0},
+	{"local", OPT_LOCAL, "PATTERN", 0, "some line needs this node: run plain make here", 0},
+	{"verbose", 'v', NULL, 0, "say at the end how much work each node has done", 0},
 	{0},
 };
 
-static int print_failure(const char *text)
-{
-	_cleanup_free_ char *safe = human_safe(text);
-
-	fprintf(stderr, "mosix-make: %s\n", safe ? safe : "out of memory");
-	return RUN_EXIT_FAILED;
-}
-
-static void add_pattern(struct make_opts *o, const char *pattern)
-{
-	char *all = NULL;
-
-	if (asprintf(&all, "%s%s\n", o->local ? o->local : "", pattern) < 0)
-		exit(print_failure("out of memory"));
-	free(o->local);
-	o->local = all;
-}
-
 static error_t parse_option(int key, char *arg, struct argp_state *state)
 {
-	struct make_opts *o = state->input;
+	struct run_opts *o = state->input;
 
-	switch (key) {
-	case OPT_LOCAL:
-		if (!*arg || strchr(arg, '\n'))
-			argp_error(state, "a pattern must be one line, and not empty");
-		add_pattern(o, arg);
-		return 0;
-	case OPT_NODES:
-		o->nodes = arg;
-		return 0;
-	case 'v':
+	if (key == OPT_LOCAL)
+		o->home = true;
+	else if (key == OPT_NODES)
+		o->on = arg;
+	else if (key == 'v')
 		o->verbose = true;
-		return 0;
-	default:
+	else
 		return ARGP_ERR_UNKNOWN;
-	}
+	return 0;
 }
 
-/*
- * Returns how many elements of @argv belong to mosix-make. Its options come first; everything from
- * the first other argument on belongs to make.
- */
-static int count_own_arguments(int argc, char **argv, bool *ret_dashes)
+/* Our options come first. Everything from the first other argument on belongs to make. */
+static int count_own_arguments(int argc, char **argv)
 {
 	static const char *const with_value[] = {"--local", "--nodes", NULL};
+	static const char *const joined[] = {"--local=", "--nodes=", NULL};
 	static const char *const alone[] = {"-v",      "--verbose", "-?", "--help",
 					    "--usage", "--version", "-V", NULL};
 	int n = 1;
@@ -98,115 +62,56 @@ static int count_own_arguments(int argc, char **argv, bool *ret_dashes)
 	while (n < argc) {
 		if (word_list_has(with_value, argv[n]))
 			n += 2;
-		else if (word_list_has(alone, argv[n]) || !strncmp(argv[n], "--local=", 8) ||
-			 !strncmp(argv[n], "--nodes=", 8))
+		else if (word_list_has(alone, argv[n]) || word_list_has_prefix_of(joined, argv[n]))
 			n++;
 		else
-			break;
+			return n + !strcmp(argv[n], "--");
 	}
-	*ret_dashes = n < argc && !strcmp(argv[n], "--");
-	return n < argc ? n : argc;
+	return argc;
 }
 
-/*
- * Passes --nodes on as numbers, like "2,3", so that mosix-line need not ask mosixd for each line.
- */
-static int set_nodes(const char *text, const Mosix__Reply *nodes)
+static int resolve_nodes(struct run_opts *o, struct err *e)
 {
-	_cleanup_free_ uint32_t *list = NULL;
-	_cleanup_free_ char *numbers = NULL;
-	struct err e;
-	size_t count, used = 0;
+	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL;
+	const int r = client_ask_nodes(&nodes, e);
 
-	if (node_list_parse(text, nodes, &list, &count, &e) < 0)
-		return print_failure(e.text);
-	numbers = calloc(count * 11 + 1, 1);
-	if (!numbers)
-		return print_failure("out of memory");
-	for (size_t i = 0; i < count; i++)
-		used += (size_t)sprintf(numbers + used, "%s%u", i ? "," : "", list[i]);
-	setenv(MAKE_ENV_NODES, numbers, true);
-	return 0;
+	return r < 0 ? r : node_list_parse(o->on, nodes, &o->allowed.nodes, &o->allowed.count, e);
 }
 
-/*
- * Checks that mosixd runs and resolves --nodes. Without a daemon make still works, at home, so that
- * is only a warning unless the user named nodes.
- */
-static int check_daemon(const struct make_opts *o)
+/* A job would look its paths up in the files of process 1. */
+static bool has_own_mounts(void)
 {
-	const Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_STATUS);
-	_cleanup_(msg_freep) Mosix__Reply *status = NULL, *nodes = NULL;
-	struct err e;
-	int r = client_ask_once(&q, &status, &e);
+	_cleanup_free_ char *own = NULL, *usual = NULL;
 
-	if (r == 0 && status->only_detached)
-		r = err_set(&e, -ENOTSUP,
-			    "this command runs inside a job, which can start only detached jobs; "
-			    "start that job with 'mosix-run --spread'");
-	if (r == 0 && o->nodes)
-		r = client_ask_nodes(&nodes, &e);
-	if (r < 0 && o->nodes)
-		return print_failure(e.text);
-	if (r < 0)
-		fprintf(stderr, "mosix-make: %s; until then everything runs here\n",
-			text_make_safe(e.text));
-	return o->nodes ? set_nodes(o->nodes, nodes) : 0;
+	return mountinfo_read(0, &own) == 0 && mountinfo_read(1, &usual) == 0 &&
+	       strcmp(own, usual) != 0;
 }
 
-/*
- * Checks that make is GNU make, and whether it has --jobserver-style. From 4.4 on the jobserver is
- * a named FIFO by default, and then a line's open descriptors do not show whether it runs a
- * sub-make.
- */
-static int check_make(bool *ret_has_style)
+static int run_plain(const struct run_opts *o, const char *why)
 {
-	int major = 0, minor = 0;
-	FILE *f = popen("exec make --version", "re");
-
-	if (!f)
-		return -errno;
-	if (fscanf(f, "GNU Make %d.%d", &major, &minor) != 2)
-		major = 0;
-	pclose(f);
-	*ret_has_style = major > 4 || (major == 4 && minor >= 4);
-	return major ? 0 : -ENOPROTOOPT;
-}
-
-static void set_environment(const struct make_opts *o, const char *program)
-{
-	char **loaded;
-
-	setenv(MAKE_ENV_EXE, program, true);
-	setenv(MAKE_ENV_PRELOAD, PRELOAD_LIBRARY, true);
-	if (o->local)
-		setenv(MAKE_ENV_LOCAL, o->local, true);
-	if (o->verbose)
-		setenv(MAKE_ENV_VERBOSE, "1", true);
-	loaded = make_env_copy(environ, MAKE_ENV_LOADED);
-	if (loaded)
-		environ = loaded;
-}
-
-static int become_make(const struct make_opts *o, const char *program, char **args, int count)
-{
-	_cleanup_free_ char *exe = realpath(program, NULL);
-	_cleanup_free_ char **argv = calloc((size_t)count + 3, sizeof(*argv));
-	bool has_style = false;
-	int n = 0;
-
-	if (!argv || !exe)
-		return print_failure("out of memory");
-	if (check_make(&has_style) < 0)
-		return print_failure("the 'make' in PATH is not GNU make");
-	argv[n++] = (char *)"make";
-	if (has_style)
-		argv[n++] = (char *)"--jobserver-style=pipe";
-	memcpy(argv + n, args, (size_t)count * sizeof(*argv));
-	set_environment(o, exe);
-	execv(program, argv);
-	fprintf(stderr, "mosix-make: %s: %s\n", program, strerror(errno));
+	voice_say(&voice, "everything runs here: %s", why);
+	execv(o->program, o->argv);
+	voice_say(&voice, "cannot run %s: %s", o->program, strerror(errno));
 	return RUN_EXIT_CANNOT_RUN;
+}
+
+static int run_spread(const struct run_opts *o)
+{
+	struct deputy *d = deputy_new(o);
+	struct deputy_end end = {0};
+	bool never_ran;
+	struct err e;
+
+	if (!d)
+		return run_plain(o, "out of memory");
+	end.exit_status = deputy_start(d, &e);
+	never_ran = end.exit_status && deputy_result(d).never_ran;
+	if (!end.exit_status)
+		end = deputy_run(d);
+	else if (!never_ran)
+		voice_say(deputy_voice(d), "%s", e.text);
+	deputy_free(d);
+	return never_ran ? run_plain(o, e.text) : deputy_end(&end);
 }
 
 int main(int argc, char **argv)
@@ -215,24 +120,40 @@ int main(int argc, char **argv)
 		.options = options,
 		.parser = parse_option,
 		.args_doc = "[MAKE-ARGUMENT...]",
-		.doc = "Run make with the lines of its recipes as jobs on the best nodes. Options "
-		       "come before the arguments for make.\vSee mosix-make(1).",
+		.doc = "Run make, and spread its programs over the cluster. Options come before "
+		       "the arguments for make.\vSee mosix-make(1).",
 	};
-	struct make_opts o = {0};
-	char program[PATH_MAX];
-	bool dashes;
-	int own = count_own_arguments(argc, argv, &dashes), status;
+	static char program[PATH_MAX];
+	/* The job may outlive us, so it must not write at an offset of its own in a shared file. */
+	static struct run_opts o = {.message_prefix = "mosix-make",
+				    .program = program,
+				    .spread = true,
+				    .inherits = true,
+				    .wait_all = true,
+				    .leaves_orphans = true,
+				    .pipe_output = true};
+	const int own = count_own_arguments(argc, argv);
+	struct err e;
 
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	argp_parse(&argp, own, argv, 0, NULL, &o);
+	o.argv = argv + own - 1;
+	o.argv[0] = (char *)"make";
+	o.argc = argc - own + 1;
 	find_program("make", program);
 	if (!program[0]) {
-		print_failure("there is no 'make' in PATH");
+		voice_say(&voice, "there is no 'make' in PATH");
 		return RUN_EXIT_NOT_FOUND;
 	}
-	status = check_daemon(&o);
-	if (status)
-		return status;
-	own += dashes;
-	return become_make(&o, program, argv + own, argc - own);
+	if (o.on && resolve_nodes(&o, &e) < 0) {
+		voice_say(&voice, "%s", e.text);
+		return RUN_EXIT_FAILED;
+	}
+	if (o.home)
+		return run_plain(&o, "--local asks for that; only a line that gains privileges, as "
+				     "with sudo, needs this option");
+	if (has_own_mounts())
+		return run_plain(&o, "this command has its own root directory or mounts");
+	queue_prepare_environment(NULL);
+	return run_spread(&o);
 }

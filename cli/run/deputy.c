@@ -85,12 +85,12 @@ static bool make_modules(struct deputy *d)
 		o, d->ep, d->connection, d->home, d->outputs, d->terminal});
 	d->signals = signals_new((struct signals_parts){o, d->ep, d->connection, d->parking,
 							d->home, d->terminal, d->job_control});
-	if (o->automatic)
+	if (o->automatic || o->leaves_orphans)
 		d->child_job = child_job_new((struct child_job_parts){
 			v, d->ep, d->connection, d->inputs, d->outputs, d->terminal, d->signals});
 	return d->nodes && d->lane && d->carrier && d->connection && d->parking && d->home &&
 	       d->inputs && d->outputs && d->terminal && d->job_control && d->signals &&
-	       (d->child_job || !o->automatic);
+	       (d->child_job || !(o->automatic || o->leaves_orphans));
 }
 
 struct deputy *deputy_new(const struct run_opts *opts)

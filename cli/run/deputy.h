@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The deputy represents a job on its home node until the job has ended and all its output is
- * delivered. mosix-run, mosix-line, mosix-batch and mosix-deputy use it. It is one poll() loop,
+ * delivered. mosix-run, mosix-make, mosix-batch and mosix-deputy use it. It is one poll() loop,
  * without threads, over the modules in cli/run/deputy/. Each calls only those listed before it:
  *
  *	mimic        the name and the end of this process

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks that mosix-make behaves like make while it runs recipe lines as jobs.
+# Checks that mosix-make behaves like make while its programs spread.
 # everyday: mosix-make gives the same output, exit status and files as make
 # campaign: the same with more options and more kinds of failures
 # time limit: 400 s
@@ -107,47 +107,37 @@ project() {
 }
 try "a recursive project of which a part fails" project
 
-# where OPTION... TARGET: prints whether the target's line ran at "home" or as a "job" (a job's /run is empty)
-where() {
-	on_n1 mosix-make -f where.mk "$@" 2>&1 </dev/null
-}
+# A job's /run is empty.
 places() {
-	cat >"$test_tmp/where.mk" <<-'MK'
-		place = ls /run/mosix/guest.sock >/dev/null 2>&1 && echo home || echo job
-		F := $(shell $(place))
-		line: ; @$(place)
-		function: ; @printf '%s\n' $(F) && :
-		plus: ; +@$(place)
-		sub: ; @$(MAKE) -s -f where.mk line
-		cheap: ; @test -e /run/mosix/guest.sock && echo home || echo job
-		shell: SHELL = /bin/bash
-		shell: ; @$(place)
-	MK
-	lab push n1 "$test_tmp/where.mk" /home/alice/where.mk
-	assert_eq "$(where line)" job
-	assert_eq "$(where shell)" job
-	assert_eq "$(where function)" home
-	assert_eq "$(where cheap)" home
-	assert_eq "$(where -j2 plus)" home
-	assert_eq "$(where sub)" job
-	assert_eq "$(where -j2 sub)" job
-	assert_eq "$(on_n1 mosix-make --local 'mosix/g*sock' -s -f where.mk line)" home
-	assert_eq "$(on_n1 mosix-make --local 'something else' -s -f where.mk line)" job
-	on_n1 env MOSIX_CONTROL=/run/nothing mosix-make -f where.mk line >"$test_tmp/out" 2>"$test_tmp/err"
-	assert_eq "$(cat "$test_tmp/out")" home
-	assert_match "$(cat "$test_tmp/err")" 'systemctl start mosixd.*everything runs here'
+	lab push n1 - /home/alice/where.mk <<<'all: ; @test -e /run/mosix/guest.sock && echo plain || echo job'
+	assert_eq "$(on_n1 mosix-make -f where.mk)" job
+	assert_match "$(on_n1 mosix-make --local sudo -f where.mk 2>&1)" $'everything runs here.*\nplain$'
+	assert_match "$(on_n1 env MOSIX_CONTROL=/run/nothing mosix-make -f where.mk 2>&1)" \
+		$'everything runs here.*systemctl start mosixd.*\nplain$'
 }
-try "each kind of line runs as a job or at home, as it should" places
+try "make runs plainly with --local, and if no job can start" places
 
-temporary_files() {
-	on_n1 sh -c 'mkdir -p own && cat >own/gcc && chmod +x own/gcc' <<-'SH'
-		#!/bin/sh
-		echo "${TMPDIR-unset}"
-	SH
-	on_n1 sh -c 'echo "all: ; @own/gcc" >own.mk'
-	assert_eq "$(on_n1 mosix-make -f own.mk)" unset
+background() {
+	lab push n1 - /home/alice/background.mk <<-'MK'
+		all: start; @kill -0 $$(cat pid) && echo alive; exit 3
+		start: ; @(until [ -e go ]; do sleep 0.05; done; echo done >result) >/dev/null 2>&1 & echo $$! >pid
+	MK
+	on_n1 rm -f go result
+	assert_eq "$(on_n1 timeout 100 sh -c '{ mosix-make -f background.mk 2>/dev/null; echo $?; } | xargs')" "alive 2"
+	nap 2 # an ordinary job's last processes get one second
+	on_n1 touch go
+	wait_for 10 on_n1 test -s result
 }
-try "a compiler's name gives a line no other TMPDIR" temporary_files
+try "a recipe's background process outlives the recipe and make, and nobody waits for it" background
+
+sanitized() {
+	lab push n1 - /home/alice/sanitized.mk <<-'MK'
+		all: checked; @./checked && $(MAKE) -s -f sanitized.mk checked
+		checked: ; @echo 'int main(void) { return puts("passed") < 0; }' | gcc -include stdio.h -fsanitize=address -xc -o $@ -
+	MK
+	assert_eq "$(on_n1 sh -c 'rm -f checked; mosix-make -f sanitized.mk')" passed
+}
+try "a recipe can run a program with sanitizers" sanitized
 
 inherited() {
 	lab push n1 - /home/alice/inherits.mk <<-'MK'
@@ -162,14 +152,17 @@ inherited() {
 try "lines get make's further descriptors and its own mounts" inherited
 
 nodes() {
-	on_n1 mosix-make --nodes n3 -v -f where.mk line >"$test_tmp/out" 2>"$test_tmp/err"
-	assert_eq "$(cat "$test_tmp/out")" job
-	assert_match "$(cat "$test_tmp/err")" '^mosix-make: job 1\.[0-9]+ runs on n3$'
+	on_n1 sh -c 'mkdir -p own && cat >own/gcc && chmod +x own/gcc' <<-'SH'
+		#!/bin/sh
+		grep -q " / fuse" /proc/mounts && echo away
+	SH
+	assert_eq "$(on_n1 mosix-make --nodes n3 -v -f - <<<'all: ; @own/gcc' 2>"$test_tmp/err")" away
+	assert_match "$(cat "$test_tmp/err")" 'n3'
 	assert_status 125 on_n1 mosix-make --nodes frob
 	assert_status 125 on_n1 env MOSIX_CONTROL=/run/nothing mosix-make --nodes n3
 	assert_status 125 on_n1 mosix-make --local
 }
-try "--nodes chooses the nodes of the jobs" nodes
+try "--nodes chooses the nodes of the compilers" nodes
 
 # Exactly as many lines as -j allows run at once, across two levels of make. Each line waits until three have begun.
 slots() {
@@ -252,19 +245,4 @@ interrupted() {
 try "^C ends make and all of its jobs" interrupted key
 try "SIGTERM to make ends make and all of its jobs" interrupted signal
 
-user_preload() {
-	[ -z "$sanitizers" ] || skip "sanitizers must be loaded first"
-	on_n1 sh -c 'printf "all: ; @sh -c %s\n" "'"'env | grep ^LD_PRELOAD'"'" >pre.mk'
-	assert_eq "$(on_n1 env LD_PRELOAD=libm.so.6 mosix-make -f pre.mk)" LD_PRELOAD=libm.so.6
-	assert_eq "$(on_n1 env LD_PRELOAD=libm.so.6 mosix-make --local env -f pre.mk)" LD_PRELOAD=libm.so.6
-	lab push n1 - /home/alice/default.mk <<-'MK'
-		LD_PRELOAD ?= none
-		include remade.mk
-		all: line; @$(MAKE) -s -f default.mk line
-		line: ; @echo $(LD_PRELOAD); ls /run/mosix/guest.sock >/dev/null 2>&1 || echo job
-		remade.mk: ; @touch $@
-	MK
-	assert_eq "$(on_n1 sh -c 'rm -f remade.mk; mosix-make -f default.mk' | xargs)" "none job none job"
-}
-try "the user's LD_PRELOAD is preserved, and so is a makefile's default for it" user_preload
 try "nothing is left" wait_for 10 no_leftovers

@@ -44,7 +44,7 @@ made() {
 	local display
 	lab sh -x n1 python3 /root/mon.py >"$test_tmp/display" 2>&1 &
 	display=$!
-	on_n1 sh -c 'cd project && exec mosix-make -v -j16 "$@"' - "${project_targets[@]}" >"$test_tmp/log" 2>&1 || {
+	on_n1 sh -c 'cd project && exec mosix-make -j16 "$@"' - "${project_targets[@]}" >"$test_tmp/log" 2>&1 || {
 		tail -n 20 "$test_tmp/log"
 		return 1
 	}
@@ -57,19 +57,6 @@ try "mon shows load on all nodes" display
 
 same_objects() { diff "$test_tmp/objects" <(project_objects n1 project); }
 try "the objects equal those of the local make" same_objects
-
-# Each node runs at least half of an equal share. Home may run less, because it serves files to the others.
-spread() {
-	local n jobs total
-	total=$(grep -c 'mosix-make: job .* runs on' "$test_tmp/log")
-	for n in 1 2 3 4 5 6 7 8; do
-		jobs=$(grep -c "mosix-make: job .* runs on n$n\$" "$test_tmp/log") || true
-		echo "n$n: $jobs of $total"
-		[ $n = 1 ] || [ "$jobs" -ge $((total / 16)) ] || return 1
-		[ "$jobs" -le $((total / 4)) ] || return 1
-	done
-}
-try "all nodes had their share" spread
 
 up_to_date() {
 	on_n1 sh -c 'cd project && exec mosix-make -j16 "$@"' - "${project_targets[@]}" >"$test_tmp/log" 2>&1

@@ -45,7 +45,6 @@ away() { { echo 'program far <<<"where; sleep 1"'; echo "$1"; } | family | tee "
 	/^away$/ { away++ } !/^(away|home)$/ { bad = 1; print } END { if (NR == 6 && !bad) print away + 0 }'; }
 by_run() { away "for i in 1 2 3 4 5 6; do mosix-run -b $* far & done; wait"; }
 by_batch() { away "yes far | head -n 6 | mosix-batch -j 6 $*"; }
-by_make() { away "printf 'all: 1 2 3 4 5 6\n1 2 3 4 5 6:; @far\n' >Makefile; mosix-make $* -j 6"; }
 by_spread() { away "mosix-run --spread --send far $* sh -c 'seq 6 | xargs -P 6 -n 1 far'"; }
 leaves() { assert_between "$("$@")" 1 6 "programs away by $*"; }
 stays() { assert_eq "$("$@")" 0 "programs away by $*"; }
@@ -53,14 +52,13 @@ stays() { assert_eq "$("$@")" 0 "programs away by $*"; }
 lesser_cpu() {
 	local way
 	only n2
-	for way in by_run by_batch by_make by_spread; do stays $way; done
+	for way in by_run by_batch by_spread; do stays $way; done
 }
-try "jobs, batches, makes and families keep off a lesser CPU" lesser_cpu
+try "jobs, batches and families keep off a lesser CPU" lesser_cpu
 
 named() {
 	wait_for 10 leaves by_batch --nodes all
 	wait_for 10 leaves by_spread --on all
-	! campaign || wait_for 10 leaves by_make --nodes all
 }
 try "… unless their user names nodes" named
 
@@ -109,10 +107,8 @@ try "a SIGILL on the lesser CPU is explained" sigill
 greater_cpu() {
 	only n3
 	wait_for 10 leaves by_run
-	stays by_make
 	stays by_spread
 	only n4
-	wait_for 10 leaves by_make
-	! campaign || wait_for 10 leaves by_spread
+	wait_for 10 leaves by_spread
 }
 try "a greater CPU gets jobs, but no compilers" greater_cpu

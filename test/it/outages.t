@@ -16,15 +16,13 @@ RANDOM=${SEED:-1}
 prepare() {
 	lab sh -u alice n1 bash -ec 'mkdir outages; cd outages; seq "$0" >list
 		printf "#!/bin/bash\necho \$2 >>\$1.ran; sleep 0.3; echo \$2\n" >task; chmod +x task
-		sed "s|^|./task batch |" list >lines
-		printf "all: %s ;\n%%:\n\t@./task make \$@\nMakefile: ;\n" "$(xargs <list)" >Makefile' "$each"
+		sed "s|^|./task batch |" list >lines' "$each"
 }
 try_or_end "the tasks are written" prepare
 
 # A task whose start is refused leaves its number and the reason in WAY.err.
 declare -A ways=(
 	[spread]='mosix-run --spread --on n2,n3 --send task xargs -a list -P4 -n1 ./task spread'
-	[make]='mosix-make --nodes n2,n3 -k -j4'
 	[batch]='mosix-batch -r n2,n3 -j4 lines'
 	[run]='xargs -a list -P4 -I@ sh -c "mosix-run --on n2,n3 ./task run @ || { echo refused @ >&2; sleep 1; }"'
 	[queue]='xargs -a list -P4 -I@ sh -c "mosix-run -q --on n2,n3 ./task queue @ || { echo refused @ >&2; sleep 1; }"'

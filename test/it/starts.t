@@ -13,10 +13,8 @@ on_n1() { lab sh -u alice n1 "$@"; }
 fail_at() { lab sh "$1" sh -c "mkdir -p /run/mosix-fail && echo $3 >/run/mosix-fail/$2"; } # NODE POINT ACTION
 
 # Each of these runs line.sh, which logs "begun", waits until it may end, and logs "ended".
-as_make() { on_n1 mosix-make --nodes n2 -s -f line.mk </dev/null; }
 as_batch() { on_n1 mosix-batch -r n2 -R 2 lines </dev/null; }
 as_run() { on_n1 mosix-run -n n2 sh line.sh </dev/null; }
-as_quiet_make() { on_n1 sh -c "exec mosix-make --nodes n2 -s -f line.mk </dev/null >/dev/null 2>&1"; }
 as_quiet_run() { on_n1 sh -c "exec mosix-run -n n2 sh line.sh </dev/null >/dev/null 2>&1"; }
 
 prepare() {
@@ -67,10 +65,10 @@ restarted() {
 }
 job_state() { jobs_json | python3 -c 'import json, sys; print(*[j["state"] for j in json.load(sys.stdin)["jobs"]])'; }
 state_is() { assert_eq "$(job_state)" "$1" "state of the job"; }
-for how in make batch run; do
+for how in batch run; do
 	try "mosixd of home is killed while it starts a job: $how" restarted $how out
 done
-try "mosixd of home is killed while it starts a job without output" restarted quiet_make ""
+try "mosixd of home is killed while it starts a job without output" restarted quiet_run ""
 
 # The job ends before the next daemon learns that it started.
 ended_meanwhile() {
@@ -90,9 +88,7 @@ unheard() {
 	ends_well $! ""
 	wait_for 5 none_left
 }
-for how in quiet_make quiet_run; do
-	try "home learns only of the job's end, not of its start: $how" unheard $how
-done
+try "home learns only of the job's end, not of its start" unheard quiet_run
 
 # n2 is killed while it holds the start, so that its successor's list lacks the job, as after a cut link.
 start_lost() {
@@ -107,7 +103,7 @@ start_lost() {
 	wait_for 5 none_left
 }
 as_child() { on_n1 mosix-run --spread --on n2 --send sh bash -c 'sh line.sh; exit' </dev/null; }
-for how in run make batch child; do
+for how in run batch child; do
 	try "a start that never reaches its node is repeated: $how" start_lost $how
 done
 
@@ -126,11 +122,11 @@ try "a child runs once if its node's mosixd dies before the guest has the start"
 stopped() {
 	local status=0
 	shorten deputy/away-ms 1000 n1
-	start_unheard make
+	start_unheard run
 	lab sh n1 systemctl stop mosixd
 	wait $! || status=$?
-	assert_eq "$status" 2 "exit status of make"
-	assert_match "$(cat "$test_tmp/err")" 'mosixd went away while it started the job.*Error 125'
+	assert_eq "$status" 125 "exit status"
+	assert_match "$(cat "$test_tmp/err")" 'mosixd went away while it started the job'
 	log_is begun
 	lab sh n1 rm -f /run/mosix-fail/deputy.away-ms
 	lab sh n1 systemctl start mosixd
@@ -139,12 +135,12 @@ stopped() {
 }
 try "the line fails if mosixd of home does not come back" stopped
 
-# The daemon has not recorded the job yet: mosix-make runs the line at home, and mosix-run reports an error.
+# The daemon has not recorded the job yet: mosix-make runs plain make, and mosix-run reports an error.
 not_begun() {
 	prepare
 	on_n1 touch go
 	fail_at n1 daemon.job.start kill
-	as_make >"$test_tmp/out" 2>"$test_tmp/err" &
+	on_n1 mosix-make -s -f line.mk </dev/null >"$test_tmp/out" 2>"$test_tmp/err" &
 	ends_well $! out
 	on_n1 rm -f log
 	wait_for 10 lab sh n1 mosixctl nodes

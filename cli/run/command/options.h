@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The options of mosix-run, which mosix-line and mosix-batch fill in too, and the exit statuses
+ * The options of mosix-run, which mosix-make and mosix-batch fill in too, and the exit statuses
  * that do not come from the job.
  */
 #ifndef MOSIX_CLI_RUN_COMMAND_OPTIONS_H
@@ -87,6 +87,7 @@ struct run_opts {
 	size_t send_count;
 	const struct run_automatic *automatic; /* NULL unless the job is an automatic child */
 	bool wait_all;                         /* the job ends with its last process */
+	bool leaves_orphans;                   /* with that, our caller waits only for the first */
 	Mosix__QueueOptions *queue;            /* NULL: the job starts at once */
 	uint32_t time_limit;                   /* seconds; 0: none */
 	const char *on_end;                    /* a shell command, or NULL */

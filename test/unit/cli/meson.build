@@ -5,7 +5,6 @@ unit_tests += {
   'cli_find_program': [[], [dep_deputy]],
   'cli_human': [[], [dep_cli]],
   'cli_job_tree': [[], [dep_ctl]],
-  'cli_make': [[], [dep_make]],
   'cli_moment': [[], [dep_cli]],
   'cli_mon': [[], [dep_ctl]],
   'cli_node_list': [[], [dep_cli]],
