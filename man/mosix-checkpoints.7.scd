@@ -185,7 +185,7 @@ First check that none of them still runs and has made more progress.
 Remove the old home's checkpoints once the new home has saved the job.
 
 Another node cannot open a checkpoint from before a change of the cluster key, or one in format 1
-(see *--info*), which a home writes while some node has an older MOSIX. Root must then give it the
+(see *--info*). Root must then give it the
 old home's _/var/lib/mosix/checkpoint.key_ from a backup.
 Choose a node that has no checkpoints or parked jobs of its own, because those need its present key.
 

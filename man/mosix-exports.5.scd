@@ -43,12 +43,7 @@ handle". So may a file that was renamed while it was open.
 # NOTES
 
 The rules for a node also bind the jobs whose home it is, wherever they run, even on this node. A
-job on a third node has only the access that both its home and that node have. The third node must
-run MOSIX 0.3.0 or newer; an older one does not name a job's home, and gets its own access.
-
-After an upgrade, this node's *mosix-mfs* or *mosix-mfsd* may still be such an older one. Until it
-is replaced, the node takes no job of a home that the rules restrict. *mosixctl check* shows what
-delays the replacement.
+job on a third node has only the access that both its home and that node have.
 
 A job whose home lists a directory in *same_trees* (*mosixd.conf*(5)) normally uses the directory of
 the node where it runs. If that node makes all of it read-only for the home, the job cannot write to

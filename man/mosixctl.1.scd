@@ -50,7 +50,7 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 	figures.
 
 	VERSION is the last known version of the node's running *mosixd*, or "-". Without a link to
-	the node, it lags a few seconds behind an upgrade. Release 0.2.0 calls itself 0.1.0. The
+	the node, it lags a few seconds behind an upgrade. The
 	column appears on a terminal or with *-l*; otherwise NOTES names each version that differs
 	from this node's.
 
@@ -676,8 +676,7 @@ is the one that would be made now, and the others are past decisions:
 :  the saving on the current node if the job left; its cost on the best other node; the value that
    the saving must exceed
 |  *move_ms*, *downtime_ms*
-:  expected duration of the move; the part of it in which the job would be frozen (null from an
-   older node)
+:  expected duration of the move; the part of it in which the job would be frozen
 |  *age_needed_ms*
 :  the age that the job must reach before the move pays off
 |  *files_node*, *files_time*
