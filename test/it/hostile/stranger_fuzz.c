@@ -380,7 +380,7 @@ static size_t wild_request(uint8_t *buf)
 static size_t mfs_hello_request(uint8_t *buf)
 {
 	struct packer o = packer_on(buf + MFS_HDR_SIZE, 1000);
-	struct mfs_hello hello = {.version_min = 1, .version_max = 1, .node = 3};
+	struct mfs_hello hello = {.node = 3};
 	struct mfs_hdr h = {.op = MFS_OP_HELLO, .xid = 1};
 
 	random_bytes(hello.session, sizeof(hello.session));
