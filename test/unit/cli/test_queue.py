@@ -81,6 +81,10 @@ class Command:
     def receive(self, message):
         while not self.stream or not (head := self.stream.read(8)):
             self.stream = self.listener.accept()[0].makefile("rwb")
+            if head := self.stream.read(8):
+                length, frame, _ = struct.unpack("<IHH", head)
+                assert frame == ENUMS["MSG_HELLO"], frame
+                self.stream.read(length)
         return unpack(message, self.stream.read(struct.unpack("<IHH", head)[0]))
 
     def send(self, frame, body):

@@ -58,19 +58,20 @@ static void test_opening_messages(void **state)
 {
 	static const struct {
 		enum conn_kind kind;
-		uint16_t types[4];
+		uint16_t types[5];
 	} first[] = {
 		{CONN_FROM_PEER, {T(HELLO)}},
 		{CONN_FROM_GUEST, {T(GUEST_HELLO)}},
 		{CONN_FROM_MFS, {T(MFS_HELLO)}},
-		{CONN_FROM_USER, {T(JOB_START), T(DEPUTY_HELLO), T(REQUEST), T(FAMILY_NOTE)}},
+		{CONN_FROM_USER,
+		 {T(HELLO), T(JOB_START), T(DEPUTY_HELLO), T(REQUEST), T(FAMILY_NOTE)}},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(first); i++) {
 		for (uint16_t type = 0; type < 200; type++) {
 			bool want = false;
 
-			for (int k = 0; k < 4; k++)
+			for (int k = 0; k < 5; k++)
 				want |= type && first[i].types[k] == type;
 			assert_int_equal(message_check(first[i].kind, PHASE_START, type, 0),
 					 want ? 0 : -EPROTO);
@@ -89,7 +90,7 @@ static void test_forbidden_senders(void **state)
 		T(PORT_CHECK_REQUEST), T(PORT_CHECK_RESULT), T(TUNNEL_OPEN),
 		T(TUNNEL_DATA),        T(MOVE_DECISION),     T(GUEST_START),
 		T(GUEST_KILL),         T(GUEST_EXITED_ACK),  T(MOVE_PREPARE),
-		T(MOVE_BEGIN),         T(FORWARD),           T(HELLO),
+		T(MOVE_BEGIN),         T(FORWARD),           T(PING),
 		T(MFS_CONFIG),         T(LINK_UP),           T(JOB_START_RESULT),
 		T(RELAY_CONFIG),       T(RELAY_ROUTE),       T(RELAY_ACCEPT),
 	};
