@@ -353,6 +353,7 @@ across() {
 pretended() {
 	local n
 	newer later
+	lab sh n2 sh -c 'mkdir -p /mfs && mount /mfs'
 	for n in n1 n2; do lab sh $n sh -c 'echo 0 >/usr/libexec/mosix/protocol'; done
 }
 
