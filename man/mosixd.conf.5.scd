@@ -70,9 +70,10 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 *grace* = _SECONDS_
 	How long jobs outlive a lost node. If a job's home is lost, the job is frozen after this
-	time and killed after twice this time; a detached job stays frozen for a week instead. If the node where a job runs is lost, the home gives
+	time and killed after twice this time. If the node where a job runs is lost, the home gives
 	the job up after twice this time plus 10 seconds. If the node returns before then, the job
-	continues. The value must be the same on all nodes. Default: 120.
+	continues. A detached job is given up only after a week, unless home can recover it. The value must
+	be the same on all nodes. Default: 120.
 
 # [GUESTS]
 
