@@ -90,7 +90,7 @@ static void test_forbidden_senders(void **state)
 		T(PORT_CHECK_REQUEST), T(PORT_CHECK_RESULT), T(TUNNEL_OPEN),
 		T(TUNNEL_DATA),        T(MOVE_DECISION),     T(GUEST_START),
 		T(GUEST_KILL),         T(GUEST_EXITED_ACK),  T(MOVE_PREPARE),
-		T(MOVE_BEGIN),         T(FORWARD),           T(PING),
+		T(MOVE_BEGIN),         T(FORWARD),           T(HELLO),
 		T(MFS_CONFIG),         T(LINK_UP),           T(JOB_START_RESULT),
 		T(RELAY_CONFIG),       T(RELAY_ROUTE),       T(RELAY_ACCEPT),
 	};
