@@ -307,6 +307,8 @@ static void refuse_conflicts(const struct batch_opts *o)
 		argp_failure(NULL, RUN_EXIT_FAILED, 0,
 			     "--gpus excludes --spread, --net and checkpoints, because the job "
 			     "belongs to its node");
+	if (o->run.recover && !o->detach)
+		argp_failure(NULL, RUN_EXIT_FAILED, 0, "--recover needs --detach");
 	if (o->run.home && o->nodes)
 		argp_failure(NULL, RUN_EXIT_FAILED, 0, "--home and --nodes exclude each other");
 }
