@@ -301,8 +301,11 @@ static unsigned int count_running(const struct batch *b)
 	return count;
 }
 
-/* Only mosixd knows which jobs still wait. A deputy may submit later, so each tick repeats this. */
-static void withdraw_waiting(const struct batch *b)
+/*
+ * Takes our waiting jobs out of the queue, and returns their number. Only mosixd knows which ones
+ * still wait. A deputy may submit later, so each tick repeats this.
+ */
+static size_t withdraw_waiting(const struct batch *b)
 {
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_SIGNAL_WAITING);
 	_cleanup_(msg_freep) Mosix__Reply *reply = NULL;
@@ -315,20 +318,20 @@ static void withdraw_waiting(const struct batch *b)
 	for (unsigned int i = 0; i < b->at_once; i++)
 		if (b->slots[i].pid && !b->slots[i].has_begun)
 			deputies[q.n_targets++] = (uint64_t)b->slots[i].pid;
-	if (q.n_targets)
-		(void)client_ask_once(&q, &reply, &e);
+	return q.n_targets && client_ask_once(&q, &reply, &e) == 0 ? reply->n_targets : 0;
 }
 
 /* The first ^C lets the running jobs finish. A second ^C, or any other signal, ends them. */
 static void on_stop_signal(struct batch *b, int sig)
 {
+	size_t running;
+
 	b->signal = sig;
 	b->stop_level = sig == SIGINT && b->stop_level == 0 ? 1 : 2;
-	if (b->stop_level == 1)
-		withdraw_waiting(b);
-	if (b->stop_level == 1 && count_running(b))
-		batch_say(b, "no more lines are started; %u still run (^C again ends them)",
-			  count_running(b));
+	running = b->stop_level == 1 ? b->busy - withdraw_waiting(b) : 0;
+	if (running)
+		batch_say(b, "no more lines are started; %zu still run (^C again ends them)",
+			  running);
 	if (b->stop_level == 2)
 		end_jobs(b, SIGTERM);
 }
@@ -364,7 +367,7 @@ static int run_until_done(struct batch *b, const sigset_t *set, struct err *e)
 			break;
 		tell_of_waiting(b);
 		if (b->stop_level == 1)
-			withdraw_waiting(b);
+			(void)withdraw_waiting(b);
 		batch_progress(b, count_running(b));
 		wait_signals(b, set);
 		r = reap_deputies(b, e);
