@@ -105,13 +105,6 @@ static char *trim_line(char *text, size_t len)
 	return text + text_bom_len(text, len);
 }
 
-static int not_text_error(const char *text, size_t len, size_t number, struct err *e)
-{
-	if (number == 1 && text_is_utf16(text, len))
-		return err_set(e, -EINVAL, "the lines are saved as UTF-16: save them as UTF-8");
-	return err_set(e, -EINVAL, "line %zu is not text: it contains a NUL byte", number);
-}
-
 /*
  * Returns the first CR in @text that ends a line, or NULL. A CR within the shell's quotes or after
  * a backslash belongs to the command.
@@ -190,8 +183,11 @@ int batch_read(struct batch *b, FILE *f, struct err *e)
 	ssize_t n;
 
 	while ((n = read_to_lf(&in, e)) > 0) {
-		if (!in.text[n - 1] || (!in.number && text_is_utf16(in.text, (size_t)n)))
-			n = not_text_error(in.text, (size_t)n, in.number + 1, e);
+		if (!in.text[n - 1])
+			n = err_set(e, -EINVAL,
+				    "line %zu is not text: it contains a NUL byte, as UTF-16 does; "
+				    "save the lines as UTF-8",
+				    in.number + 1);
 		else
 			n = add_lines(b, &room, trim_line(in.text, (size_t)n), &in.number, e);
 		if (n < 0)
