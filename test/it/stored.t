@@ -165,6 +165,40 @@ open_family() {
 	has result "1 away 1 status 1 2 away 2 status 2 3 away 3 status 3"
 }
 
+# The workers use the earlier mosix-far.so. With the argument "socket", they also have carried descriptors.
+make_pool() {
+	local option=
+	! is_since 0.9.0 || option=socket
+	begin pool
+	here sh -c 'cat >pool; chmod +x pool' <<-'END'
+		#!/usr/bin/python3
+		import multiprocessing, os, socket, sys, time
+		pair = socket.socketpair() if sys.argv[1] else None
+		def square(n):
+		    while n < 2 and " / fuse" not in open("/proc/mounts").read(): sum(range(3000000))
+		    os.makedirs(f"ready.{n}", exist_ok=True)
+		    while not os.path.exists("go"): time.sleep(0.2)
+		    if pair: pair[0].send(b".")
+		    return n * n
+		with multiprocessing.get_context("fork").Pool(2) as pool: squares = pool.map(square, range(5), 1)
+		assert not pair or pair[1].recv(5, socket.MSG_WAITALL) == b"....."
+		print(*squares, file=open("result", "w"))
+	END
+	job=$(here mosix-run -d -o errors --spread --on n2 ./pool "$option")
+	wait_for 60 here test -e ready.0 -a -e ready.1
+	save
+	assert_eq "$(here find . -name 'saved.child-*' | wc -l)" 2 "saved children"
+	kill_job
+}
+
+open_pool() {
+	at pool
+	restore --on n2
+	here touch go
+	ends_with 0
+	has result "0 1 4 9 16"
+}
+
 make_parked() {
 	ledger parked 4 -n n2
 	wait_for 20 here mosixctl park "$job"
@@ -275,6 +309,7 @@ kinds=(
 	"0.2.0:series:a series of a job with its own network"
 	"0.4.0:files:a checkpoint with the job's files"
 	"0.4.0:family:a checkpoint of a family"
+	"0.4.0:pool:a checkpoint of a Python pool"
 	"0.4.0:parked:a parked job"
 	"0.2.0:records:the record and account of an ended job"
 	"0.9.0:marks:a lost copy and a leftover scratch folder"
