@@ -2,42 +2,45 @@
 /* Replaces control characters and invalid UTF-8; see safe_text.h. */
 #include "common/safe_text.h"
 
-#include <stddef.h>
+#include <errno.h>
+#include <locale.h>
+#include <stdlib.h>
+#include <string.h>
+#include <wchar.h>
 
-/* Returns the length of the UTF-8 character at @s, or 0 if it is invalid or a control character. */
-static size_t safe_char_length(const unsigned char *s)
+static locale_t utf8;
+
+/* libc reads files for this. Later we may see a job's files, or be unable to wait for any. */
+__attribute__((constructor)) static void load_locale(void)
 {
-	static const unsigned char lead[] = {0, 0, 0xc2, 0xe0, 0xf0};
-	size_t n, i;
+	utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	(void)text_char_at("?");
+}
 
-	if (s[0] < 0x80)
-		return s[0] >= 0x20 && s[0] != 0x7f;
-	n = 2u + (s[0] >= 0xe0) + (s[0] >= 0xf0);
-	if (s[0] < lead[n] || s[0] > 0xf4)
-		return 0;
-	for (i = 1; i < n; i++)
-		if ((s[i] & 0xc0) != 0x80)
-			return 0;
-	/* Reject C1 controls, which some terminals take as escapes, and overlong forms. */
-	if ((s[0] == 0xc2 && s[1] < 0xa0) || (s[0] == 0xe0 && s[1] < 0xa0) ||
-	    (s[0] == 0xf0 && s[1] < 0x90))
-		return 0;
-	/* Surrogates and numbers beyond U+10FFFF are no characters, so JSON cannot hold them. */
-	if ((s[0] == 0xed && s[1] >= 0xa0) || (s[0] == 0xf4 && s[1] >= 0x90))
-		return 0;
-	return n;
+struct text_char text_char_at(const char *text)
+{
+	const locale_t before = uselocale(utf8);
+	wchar_t code = 0;
+	const size_t bytes = mbrtowc(&code, text, strnlen(text, MB_CUR_MAX), &(mbstate_t){0});
+	const int columns = bytes && bytes <= MB_CUR_MAX ? wcwidth(code) : -1;
+
+	uselocale(before);
+	if (columns < 0)
+		return (struct text_char){'?', 1, 1};
+	return (struct text_char){(uint32_t)code, bytes, (size_t)columns};
 }
 
 char *text_make_safe(char *text)
 {
-	size_t n;
+	const int saved = errno;
 
-	for (char *p = text; *p; p += n) {
-		n = safe_char_length((const unsigned char *)p);
-		if (!n) {
+	for (char *p = text; *p;) {
+		const struct text_char c = text_char_at(p);
+
+		if (c.code == '?')
 			*p = '?';
-			n = 1;
-		}
+		p += c.bytes;
 	}
+	errno = saved;
 	return text;
 }

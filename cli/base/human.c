@@ -103,22 +103,36 @@ size_t human_width(const char *text)
 {
 	size_t n = 0;
 
-	for (; *text; text++)
-		n += ((unsigned char)*text & 0xc0) != 0x80;
+	for (struct text_char c; *text; text += c.bytes) {
+		c = text_char_at(text);
+		n += c.columns;
+	}
+	return n;
+}
+
+size_t human_cut(const char *text, size_t width)
+{
+	size_t n = 0;
+
+	while (text[n]) {
+		const struct text_char c = text_char_at(text + n);
+
+		if (c.columns > width)
+			break;
+		width -= c.columns;
+		n += c.bytes;
+	}
 	return n;
 }
 
 size_t human_fold(const char *text, size_t width)
 {
-	const char *p = text, *word = text;
+	const size_t n = human_cut(text, width);
+	const char *blank = memrchr(text, ' ', n + 1);
 
-	for (size_t n = 0; *p; p++) {
-		if (((unsigned char)*p & 0xc0) == 0x80)
-			continue;
-		if (*p == ' ')
-			word = p;
-		if (n++ == width)
-			break;
-	}
-	return (size_t)((*p && word > text ? word : p) - text);
+	if (!text[n])
+		return n;
+	if (blank && blank > text)
+		return (size_t)(blank - text);
+	return n ? n : text_char_at(text).bytes;
 }

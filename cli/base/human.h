@@ -36,9 +36,11 @@ struct human human_count(uint64_t n, const char *thing);
 char *human_safe(const char *text);
 /* Like human_safe(), but formats the text first. */
 char *human_vsafe(const char *fmt, va_list ap) __attribute__((format(printf, 1, 0)));
-/* Returns the screen columns that a result of human_safe() takes, counting one per character. */
+/* Returns the screen columns that a result of human_safe() takes. */
 size_t human_width(const char *text);
-/* Returns how many bytes of @text fit a line of @width characters, in whole words if one fits. */
+/* Returns how many bytes of @text fit into @width columns. */
+size_t human_cut(const char *text, size_t width);
+/* The same in whole words, if one fits. A character that is wider than the line gets its own. */
 size_t human_fold(const char *text, size_t width);
 
 #endif

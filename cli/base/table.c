@@ -160,18 +160,6 @@ static void print_cell(const struct table *t, FILE *out, size_t row, size_t col,
 	print_spaces(out, is_right_aligned(t, col) ? 2 : pad + 2);
 }
 
-/* Prints at most @max characters (0: all), and never splits a UTF-8 sequence. */
-static void print_cut(FILE *out, const char *text, size_t max)
-{
-	size_t n = 0;
-
-	for (const char *p = text; *p; p++) {
-		if (((unsigned char)*p & 0xc0) != 0x80 && max && n++ == max)
-			return;
-		putc_unlocked(*p, out);
-	}
-}
-
 /* Prints @text wrapped to the last column's width. Returns the number of lines. */
 static size_t print_folded(FILE *out, const char *text, const struct layout *l)
 {
@@ -201,7 +189,8 @@ static size_t print_row(const struct table *t, FILE *out, size_t row, const stru
 	if (is_last_wrapped(t) && l->room)
 		lines = print_folded(out, last, l);
 	else
-		print_cut(out, last, row && l->cut ? l->room : 0);
+		fwrite(last, 1, row && l->cut && l->room ? human_cut(last, l->room) : strlen(last),
+		       out);
 	putc('\n', out);
 	return lines;
 }

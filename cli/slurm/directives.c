@@ -6,8 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/config/text_file.h"
+
 #define MARK "#SBATCH"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* Adds the words from @p to @end, and stores them at *@out. Returns false if a quote stays open. */
 static bool add_words(struct directives *d, const char *p, const char *end, char **out)
@@ -49,8 +50,7 @@ int directives_read(struct directives *ret, const char *text, size_t len, struct
 	if (strlen(text) != len)
 		return err_set(e, -EINVAL,
 			       "the script is no text in UTF-8; for a program, use --wrap");
-	if (!strncmp(line, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)))
-		line += strlen(BYTE_ORDER_MARK);
+	line += text_bom_len(text, len);
 	ret->script = line;
 	if (strncmp(line, "#!", 2) != 0)
 		return err_set(e, -EINVAL,

@@ -265,18 +265,17 @@ void cell_print(const char *text, int width, bool marks_cut)
 {
 	_cleanup_free_ char *safe = human_safe(text);
 	const int room = abs(width);
-	int len, columns = 0;
+	int columns;
 	bool is_cut;
 
 	if (!safe)
 		fail("out of memory");
 	is_cut = room && human_width(safe) > (size_t)room;
-	for (len = 0; safe[len]; len++)
-		if ((safe[len] & 0xc0) != 0x80 && columns++ == room - marks_cut && is_cut)
-			break;
-	columns = is_cut ? 0 : MAX(0, room - columns);
-	printf("%*s%.*s%s%*s", width > 0 ? columns : 0, "", len, safe,
-	       is_cut && marks_cut ? "+" : "", width > 0 ? 0 : columns, "");
+	if (is_cut)
+		safe[human_cut(safe, (size_t)(room - marks_cut))] = '\0';
+	columns = MAX(0, room - (is_cut && marks_cut) - (int)human_width(safe));
+	printf("%*s%s%s%*s", width > 0 ? columns : 0, "", safe, is_cut && marks_cut ? "+" : "",
+	       width > 0 ? 0 : columns, "");
 }
 
 void format_print(const char *format, format_fn *text, const void *data)

@@ -1,47 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads hand-edited text files and normalises their encoding and white space; see text_file.h. */
+/* Reads hand-edited text files and normalises their white space; see text_file.h. */
 #include "common/config/text_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <iconv.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 #include "common/fd.h"
 
-bool text_is_utf16(const char *data, size_t len)
-{
-	return len >= 2 && (!memcmp(data, "\xff\xfe", 2) || !memcmp(data, "\xfe\xff", 2));
-}
-
 size_t text_bom_len(const char *data, size_t len)
 {
 	return len >= 3 && !memcmp(data, "\xef\xbb\xbf", 3) ? 3 : 0;
-}
-
-/* Converts *@text from UTF-16 to UTF-8, and replaces the buffer. */
-static int decode_utf16(char **text, size_t *len)
-{
-	size_t in_left = *len, size = *len * 2, out_left = size;
-	char *in = *text, *out = malloc(size + 1), *start = out;
-	iconv_t cd = iconv_open("UTF-8", "UTF-16");
-	int r = -EINVAL;
-
-	if (out && cd != (iconv_t)-1 && iconv(cd, &in, &in_left, &out, &out_left) != (size_t)-1)
-		r = 0;
-	if (cd != (iconv_t)-1)
-		iconv_close(cd);
-	if (r < 0) {
-		free(start);
-		return r;
-	}
-	free(*text);
-	*text = start;
-	*len = size - out_left;
-	start[*len] = '\0';
-	return 0;
 }
 
 /*
@@ -86,12 +56,11 @@ int text_read(const char *path, size_t max, char **ret, struct err *e)
 			       max >> 10);
 	if (r < 0)
 		return err_sys(e, r, "cannot read %s", path);
-	if (text_is_utf16(text, len) && decode_utf16(&text, &len) < 0)
-		return err_set(e, -EINVAL, "%s cannot be read as UTF-16: save it as UTF-8", path);
 	if (strlen(text) != len)
 		return err_set(e, -EINVAL,
-			       "%s:%u: this is not a text file: there is a NUL byte in it", path,
-			       line_of(text, strlen(text)));
+			       "%s:%u: this is not a text file in UTF-8: there is a NUL byte in "
+			       "it, as in UTF-16; save it as UTF-8",
+			       path, line_of(text, strlen(text)));
 	normalise(text, len);
 	*ret = steal_ptr(text);
 	return 0;

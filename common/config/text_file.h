@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads hand-edited text files, such as the configuration, in whatever form an editor saved them:
- * UTF-8 or UTF-16, with or without a byte-order mark, with any kind of line end and blank.
+ * UTF-8, with or without a byte-order mark, with any kind of line end and blank.
  */
 #ifndef MOSIX_COMMON_CONFIG_TEXT_FILE_H
 #define MOSIX_COMMON_CONFIG_TEXT_FILE_H
@@ -17,8 +17,6 @@
  * -EFBIG, -EINVAL (not a text file) or the error of open(), with a message that names the file.
  */
 int text_read(const char *path, size_t max, char **ret, struct err *e);
-/* True if @data begins with the byte-order mark of UTF-16. */
-bool text_is_utf16(const char *data, size_t len);
 /*
  * Returns the length of the UTF-8 byte-order mark at the start of @data: 3, or 0 if there is none.
  */

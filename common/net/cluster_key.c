@@ -40,11 +40,6 @@ static int parse_key(const char *path, const char *text, size_t len, uint8_t ret
 {
 	size_t digits = 0;
 
-	if (text_is_utf16(text, len))
-		return err_set(e, -EINVAL,
-			       "%s is not a cluster key: it is saved as UTF-16; save it as plain "
-			       "text",
-			       path);
 	for (size_t i = text_bom_len(text, len); i < len; i++) {
 		int digit = hex_digit(text[i]);
 
@@ -54,7 +49,8 @@ static int parse_key(const char *path, const char *text, size_t len, uint8_t ret
 			return err_set(
 				e, -EINVAL,
 				"%s is not a cluster key: it must hold %d hexadecimal digits "
-				"and nothing else; copy it again from another node",
+				"and nothing else, and not in UTF-16; copy it again from another "
+				"node",
 				path, TEXT_SIZE);
 		if (digits < TEXT_SIZE)
 			ret[digits / 2] = (uint8_t)(ret[digits / 2] << 4 | digit);

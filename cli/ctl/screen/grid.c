@@ -7,11 +7,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <wchar.h>
 
 #include "cli/base/human.h"
 #include "cli/base/table.h"
 #include "common/cleanup.h"
+#include "common/safe_text.h"
 
 int grid_reset(struct grid *g, unsigned int rows, unsigned int cols)
 {
@@ -49,30 +49,15 @@ void grid_put(struct grid *g, unsigned int row, unsigned int col, uint32_t ch,
 	c->style = (uint8_t)style;
 }
 
-/* Decodes the character at *text and advances past it. The string must come from human_safe(). */
-static uint32_t next_char(const char **text)
-{
-	const unsigned char *p = (const unsigned char *)*text;
-	unsigned int more = *p < 0x80 ? 0 : *p < 0xe0 ? 1 : *p < 0xf0 ? 2 : 3;
-	uint32_t ch = *p++;
-
-	ch &= more ? 0x3fu >> more : 0x7f;
-	while (more--)
-		ch = ch << 6 | (*p++ & 0x3f);
-	*text = (const char *)p;
-	return ch;
-}
-
 unsigned int grid_text(struct grid *g, unsigned int row, unsigned int col, enum grid_style style,
 		       const char *text)
 {
-	_cleanup_free_ char *safe = human_safe(text);
-	const char *p = safe ? safe : "";
+	while (text && *text && col < g->cols) {
+		const struct text_char c = text_char_at(text);
 
-	while (*p && col < g->cols) {
-		uint32_t ch = next_char(&p);
-
-		grid_put(g, row, col++, ch < 0x80 || wcwidth((wchar_t)ch) == 1 ? ch : '?', style);
+		for (size_t i = 0; i < c.columns && col < g->cols; i++)
+			grid_put(g, row, col++, c.columns == 1 ? c.code : '?', style);
+		text += c.bytes;
 	}
 	return col;
 }
@@ -136,8 +121,9 @@ static size_t text_width(const char *text)
 {
 	size_t width = 0, most = 0;
 
-	for (; *text; text++) {
-		width = *text == '\n' ? 0 : width + ((*text & 0xc0) != 0x80);
+	for (struct text_char c; *text; text += c.bytes) {
+		c = text_char_at(text);
+		width = *text == '\n' ? 0 : width + c.columns;
 		most = width > most ? width : most;
 	}
 	return most;
@@ -174,11 +160,7 @@ static void adjust_scroll(struct grid_scroll *s, const struct view *v, size_t co
 static void draw_line(struct grid *g, unsigned int row, enum grid_style style, const char *line,
 		      size_t left)
 {
-	while (left && *line) {
-		(void)next_char(&line);
-		left--;
-	}
-	grid_text(g, row, 0, style, line);
+	grid_text(g, row, 0, style, line + human_cut(line, left));
 	if (style != GRID_PLAIN)
 		grid_style_row(g, row, 0, style);
 }

@@ -49,7 +49,7 @@ static inline struct grid_cell *grid_at(struct grid *g, unsigned int row, unsign
 void grid_put(struct grid *g, unsigned int row, unsigned int col, uint32_t ch,
 	      enum grid_style style);
 /*
- * Draws @text, which may contain any bytes; characters that are not one column wide become '?'.
+ * Draws @text, which may contain any bytes; a wide character becomes a '?' in each column.
  * Returns the next column.
  */
 unsigned int grid_text(struct grid *g, unsigned int row, unsigned int col, enum grid_style style,

@@ -50,6 +50,11 @@ static void test_fold(void **state)
 	assert_int_equal(human_fold("unbroken", 3), 3);
 	assert_int_equal(human_fold("\xc3\xa4\xc3\xa4\xc3\xa4", 2), 4);
 	assert_int_equal(human_fold("", 2), 0);
+	/* Two wide characters, and a letter with a combining accent. */
+	assert_int_equal(human_width("\u65e5\u672c"), 4);
+	assert_int_equal(human_cut("\u65e5\u672c", 3), 3);
+	assert_int_equal(human_fold("\u65e5\u672c", 1), 3);
+	assert_int_equal(human_width("e\u0301"), 1);
 }
 
 static void check_safe(const char *text, const char *want)

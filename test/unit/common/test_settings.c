@@ -339,19 +339,18 @@ static void write_utf16(const char *name, const char *text, bool big)
 	assert_int_equal(fclose(f), 0);
 }
 
-static void test_utf16(void **state)
+static void test_utf16_is_named(void **state)
 {
 	struct conf c;
 	struct map m;
 	struct err e;
 
 	write_utf16("c", "[node]\r\nport = 71\r\n", false);
-	assert_int_equal(conf_load(&c, test_path(dir, "c"), &e), 0);
-	assert_int_equal(c.port, 71);
+	assert_int_equal(conf_load(&c, test_path(dir, "c"), &e), -EINVAL);
+	assert_non_null(strstr(e.text, "UTF-16"));
 	write_utf16("m", "7 10.0.0.1 1 a\n", true);
-	assert_int_equal(map_load(&m, test_path(dir, "m"), &e), 0);
-	assert_int_equal(m.nodes[0].number, 7);
-	map_done(&m);
+	assert_int_equal(map_load(&m, test_path(dir, "m"), &e), -EINVAL);
+	assert_non_null(strstr(e.text, "UTF-16"));
 }
 
 /* Each setting is on one line of the greatest possible length. */
@@ -613,7 +612,7 @@ int main(void)
 		cmocka_unit_test(test_map_full),
 		cmocka_unit_test(test_map_bad),
 		cmocka_unit_test(test_conf_as_typed),
-		cmocka_unit_test(test_utf16),
+		cmocka_unit_test(test_utf16_is_named),
 		cmocka_unit_test(test_conf_long),
 		cmocka_unit_test(test_map_as_typed),
 		cmocka_unit_test(test_names),
