@@ -56,7 +56,7 @@ struct saver {
 	struct series_name root_name;
 	uint32_t keep; /* 0 unless the file itself joins a series */
 	struct series_name unfinished, unfinished_shelf, holder;
-	Kept__List *list, *base_list; /* of kept files; an older worker sends none */
+	Kept__List *list, *base_list; /* of kept files */
 	struct save_files *files;
 	struct checkpoint_file file;
 	bool becomes_base;          /* later checkpoints need its sums */
@@ -339,9 +339,6 @@ int store_save(struct store *store)
 	struct saver *s = &saver;
 	int r;
 
-	/* An older guest would not wait for the other members. */
-	if ((order->spec->spread || order->spec->parent) && !order->has_family_step)
-		return err_set(&store->err, -ENOTSUP, "an older MOSIX started it");
 	s->store = store;
 	s->keep = order->spec->parent ? 0 : order->keep;
 	r = series_open(&s->series, store->tree_fd, order->path, keys, &store->err);

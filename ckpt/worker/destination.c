@@ -409,7 +409,7 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 		fd_close(fd);
 		return -EPROTO;
 	}
-	if (has_mounts(m->view) && m->view->has_uid)
+	if (has_mounts(m->view))
 		d->view = steal_ptr(m->view);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 	r = m->has_key ? stream_new_bulk_tls(&d->net, fd, true, WORKER_BULK_IDENTITY, m->key.data)
@@ -445,21 +445,13 @@ static int on_inherit(struct destination *d, const struct chan_frame *f)
 
 static int on_restore(struct destination *d, const struct chan_frame *f)
 {
-	const Worker__Restore *with_user;
-
 	if (d->cmd)
 		return -EPROTO;
 	d->cmd = msg_unpack(&worker__restore__descriptor, f->body, f->len);
 	if (!has_mounts(d->cmd))
 		return -EPROTO;
-	/* A guest from before an upgrade names the user of a move only in its view. */
-	with_user = d->cmd->has_uid ? d->cmd : d->view;
-	if (!with_user)
-		return err_set(&d->err, -EPROTO,
-			       "The destination has just been upgraded. Try again.");
-	d->user = (struct file_user){with_user->uid, with_user->gid, with_user->groups,
-				     with_user->n_groups};
-	d->checkpoint = d->cmd->has_uid && !d->cmd->move;
+	d->user = (struct file_user){d->cmd->uid, d->cmd->gid, d->cmd->groups, d->cmd->n_groups};
+	d->checkpoint = !d->cmd->move;
 	worker_hurry(true);
 	/* Until now the node could unmount what it liked, but criu needs a stable list. */
 	return mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ? -errno : 0;

@@ -464,37 +464,12 @@ static int check_command(const Worker__Dump *d)
 	return 0;
 }
 
-/* Gets the job's user. A guest from before an upgrade names none; its job's processes show it. */
-static int find_user(const Worker__Dump *d, struct file_user *ret, gid_t **ret_groups)
-{
-	_cleanup_free_ pid_t *pids = NULL;
-	int n, r = -ESRCH;
-
-	*ret = (struct file_user){d->uid, d->gid, d->groups, d->n_groups};
-	if (d->has_uid)
-		return 0;
-	n = tasks_list(d->cgroup, &pids);
-	/* The placeholder for the program's parent is root's, like init, so prefer any other user.
-	 */
-	for (int i = 0; i < n && (r < 0 || ret->uid == 0); i++) {
-		if (pids[i] == d->init)
-			continue;
-		free(steal_ptr(*ret_groups));
-		r = tasks_user(pids[i], ret, ret_groups);
-		if (r < 0)
-			return r;
-	}
-	return n < 0 ? n : r;
-}
-
 static int brief_criu(struct source *s)
 {
 	const struct carried_file *carried = (const void *)s->cmd->carried.data;
 	const size_t count = MIN(s->cmd->carried.len / sizeof(*carried), CARRIED_MAX);
-	const int r = find_user(s->cmd, &s->user, &s->groups);
 
-	if (r < 0)
-		return err_sys(&s->err, r, "Cannot find the job's user");
+	s->user = (struct file_user){s->cmd->uid, s->cmd->gid, s->cmd->groups, s->cmd->n_groups};
 	briefing_set_carried(s->w->briefing, carried, count);
 	snapshot_hide(carried, count);
 	return briefing_set_job(s->w->briefing, BRIEFING_DUMP, &s->user, s->images_fd,
@@ -565,7 +540,6 @@ static void source_done(struct source *s)
 	fd_close(s->images_fd);
 	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);
-	free(s->groups);
 	msg_free(s->numbers);
 	msg_free(s->cmd);
 }

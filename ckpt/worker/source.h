@@ -28,7 +28,6 @@ struct source {
 	struct worker *w;
 	Worker__Dump *cmd;
 	struct file_user user; /* the job's; set with WORKER_DUMP */
-	gid_t *groups;         /* for @user, if the guest has not named it */
 	struct criu *criu;
 	bool criu_exited;
 	bool dump_requested; /* criu was told to save the job */

@@ -14,7 +14,7 @@
  *
  * Signals: the guest queues SIGRTMAX with a value, which is the number of the signal for the job's
  * main process, plus INIT_TO_GROUP to signal its process group. INIT_TO_ALL widens that to all
- * processes, and continues the stopped ones; an older mosix-init ignores it. The values
+ * processes, and continues the stopped ones; a restored mosix-init may ignore it. The values
  * INIT_FOREGROUND and INIT_BACKGROUND instead give the session's terminal to the group of the main
  * process or to that of init, as a shell would. INIT_END_PARENT ends the placeholder. mosix-init
  * ignores all other signals, and any from inside the container.
