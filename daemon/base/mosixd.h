@@ -53,8 +53,6 @@ struct mosixd {
 	bool stopping;             /* shutting down: do not report what ends now */
 	/* The path of the delegated cgroup subtree, which contains main and guests. */
 	char cgroup[CGROUP_PATH_MAX];
-	/* Names a file-system process that is not known to apply the exports to jobs; or NULL. */
-	const char *unaware_helper;
 
 	struct parts parts;
 	struct admin_state admin;

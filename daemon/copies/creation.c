@@ -148,17 +148,6 @@ static bool is_restricted_home(const struct mosixd *d, uint32_t home)
 	return home != d->config.self && exports_restrict_tree(&d->config.exports, home, "/");
 }
 
-static int check_exports_apply(const struct mosixd *d, uint32_t home, struct err *e)
-{
-	if (!d->unaware_helper || !is_restricted_home(d, home))
-		return 0;
-	return err_set(e, -EBUSY,
-		       "The exports of node %u restrict the job's home, but its %s is too old to "
-		       "apply them to jobs, or is still starting; 'mosixctl check' shows what "
-		       "delays its replacement",
-		       d->config.self, d->unaware_helper);
-}
-
 /*
  * Lists the trees that the job's home may not use freely here, among "/" and the job's same_trees.
  * The lists of @m must have room for them, and borrow from @spec.
@@ -244,10 +233,6 @@ static int assign_guest(struct copy *c, Mosix__GuestAssign m)
 	copy_cgroup(c, group, sizeof(group));
 	m.has_job = m.has_gen = m.has_log_level = m.has_protocol = true;
 	m.protocol = MOSIX_PROTOCOL;
-	m.has_relays_names = m.relays_names = m.has_relays_descriptors = true;
-	m.relays_descriptors = true;
-	m.has_relays_lane = m.relays_lane = true;
-	m.has_accepts_successor = m.accepts_successor = true;
 	m.log_level = (uint32_t)log_level;
 	m.job = c->key.job;
 	m.gen = (uint32_t)c->key.gen;
@@ -325,11 +310,9 @@ static int check_limits(struct mosixd *d, uint32_t uid, struct err *e)
 int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,
 	       Mosix__GuestState state, struct copy **ret, struct err *e)
 {
-	int r = check_exports_apply(d, jobid_home(job), e);
+	int r = check_limits(d, spec->uid, e);
 	struct copy *c;
 
-	if (r == 0)
-		r = check_limits(d, spec->uid, e);
 	if (r == 0)
 		r = jobs_cgroup_prepare(copies_count(d) == 0, e);
 	if (r < 0)

@@ -48,8 +48,6 @@ static void on_assign(struct guest *g, void *m)
 		daemon_quit(g->daemon);
 		return;
 	}
-	tether_set_relayed(g->tether, a->relays_descriptors);
-	g->copy.has_lane = a->relays_lane && a->relays_descriptors;
 	g->copy.job = a->job;
 	g->copy.gen = a->gen;
 	if (a->log_level == LOG_DEBUG)

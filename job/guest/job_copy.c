@@ -96,7 +96,7 @@ bool job_copy_carries(const struct job_copy *c)
 {
 	const Mosix__JobSpec *s = c->spec;
 
-	return c->has_lane && s->carries && !s->detach && !s->network && !s->spread;
+	return s->carries && !s->detach && !s->network && !s->spread;
 }
 
 bool job_copy_is_running(const struct job_copy *c)

@@ -272,7 +272,7 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = open_state_watch(g, e);
 	lent_pipes_prepare(&g->copy, g->streams, life.watch_fd);
 	carried_prepare(g->carried, life.watch_fd, take_events_early);
-	if (r >= 0 && g->copy.spec->home_names && g->assignment->relays_names)
+	if (r >= 0 && g->copy.spec->home_names)
 		r = user_names_listen(g->names, e);
 	if (r >= 0)
 		r = family_socket_listen(g->family_socket, e);
@@ -422,8 +422,6 @@ void guest_start(struct guest *g, Mosix__GuestStart *m, int bundle)
 		GUEST_STEP(g, LOAD, .detail = m->restore);
 		return;
 	}
-	if (!g->assignment->relays_descriptors)
-		descriptor_spec_drop(g->copy.spec);
 	r = job_copy_check_fence(&g->copy, &e);
 	life.own_fault = r == -EALREADY;
 	if (r == 0)
@@ -875,7 +873,7 @@ void guest_job_before_wait(struct guest *g)
 			on_main_status(g, SIGKILL);
 		tell_offsets(g);
 		/* Only a mosix-run that proposes PIDs knows these messages. */
-		if (g->copy.spec->pids && g->assignment->relays_descriptors)
+		if (g->copy.spec->pids)
 			streams_return_keys(g->streams);
 		relayed_files_end(g->relayed);
 		lent_pipes_end();

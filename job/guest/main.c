@@ -65,7 +65,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	family_socket_before_wait(g->family_socket);
 	if (!daemon_before_wait(g->daemon))
 		ev_break(loop, EVBREAK_ALL);
-	else if (g->copy.init && g->assignment->accepts_successor)
+	else if (g->copy.init)
 		standby_start();
 }
 

@@ -6,7 +6,7 @@
 #include "common/mfs/job_marks.h"
 
 /* Keeps the aliases, which a restore has set. */
-static void choose_view(struct job_copy *copy, bool is_relayed)
+static void choose_view(struct job_copy *copy)
 {
 	const struct stat_view plain = job_copy_plain_view(copy);
 	struct stat_view *v = &copy->view;
@@ -14,8 +14,6 @@ static void choose_view(struct job_copy *copy, bool is_relayed)
 	v->token = plain.token == TOKEN_OF_HOME && v->alias_count ? TOKEN_OF_ALIASES : plain.token;
 	v->home = plain.home;
 	v->mfs_device = plain.mfs_device;
-	if (!is_relayed)
-		v->token = 0;
 }
 
 static void build_untrapped(struct copy_filter *f, const struct job_copy *trapped)
@@ -27,14 +25,13 @@ static void build_untrapped(struct copy_filter *f, const struct job_copy *trappe
 					   f->untrapped_program};
 }
 
-const struct sock_fprog *copy_filter_make(struct copy_filter *f, struct job_copy *copy,
-					  bool is_relayed)
+const struct sock_fprog *copy_filter_make(struct copy_filter *f, struct job_copy *copy)
 {
-	choose_view(copy, is_relayed);
+	choose_view(copy);
 	if (traps_exist(&copy->traps))
 		build_untrapped(f, copy);
 	f->whole = (struct sock_fprog){tether_filter_build(copy, f->program), f->program};
-	if (!is_relayed || !f->whole.len)
+	if (!f->whole.len)
 		return NULL;
 	if (!job_copy_is_at_home(copy) && TEST_NUMBER("tether/holds-maps", 1))
 		job_mark_set(copy->job, JOB_MARK_HELD_MAPS, NULL);

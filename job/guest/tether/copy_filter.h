@@ -13,8 +13,7 @@ struct copy_filter {
 };
 
 /* Sets the view of @copy. Returns its filter, which lasts as long as @f, or NULL for none. */
-const struct sock_fprog *copy_filter_make(struct copy_filter *f, struct job_copy *copy,
-					  bool is_relayed);
+const struct sock_fprog *copy_filter_make(struct copy_filter *f, struct job_copy *copy);
 bool copy_filter_has_traps(const struct copy_filter *f);
 /* True if only a trap (job/carried/traps.h) can have held @call. */
 bool copy_filter_is_trapped(const struct copy_filter *f, const struct seccomp_data *call);

@@ -53,7 +53,6 @@ struct tether {
 	struct job_copy *copy;
 	struct daemon_connection *daemon;
 	struct streams *streams;
-	bool is_relayed; /* mosixd knows the tether's messages */
 	struct copy_filter filter;
 	struct carried *carried;
 	struct socket_calls *sockets;
@@ -142,8 +141,7 @@ static void decline(struct tether *t, struct call *c)
 
 static void pull_with(const struct tether *t, struct verdict *v)
 {
-	if (t->is_relayed)
-		pulls_ask_for(&t->pulls, v);
+	pulls_ask_for(&t->pulls, v);
 }
 
 static bool awaits_in_vain(const struct tether *t, const struct awaited_input *a)
@@ -393,8 +391,7 @@ bool tether_needs_home(void)
 
 void tether_pull(const struct tether *t, const char *why)
 {
-	if (t->is_relayed)
-		pulls_ask(&t->pulls, why);
+	pulls_ask(&t->pulls, why);
 }
 
 void tether_on_declined(struct tether *t, const Mosix__Pull *m)
@@ -577,8 +574,7 @@ static void advance_sockets(struct tether *t)
 			sort_call(t, c);
 	}
 	socket_calls_serve(t->sockets);
-	if (t->is_relayed)
-		pulls_ask_for_wish(&t->pulls);
+	pulls_ask_for_wish(&t->pulls);
 }
 
 void tether_serve_sockets(struct tether *t)
@@ -752,14 +748,9 @@ int tether_take_over(struct tether *t)
 	return 0;
 }
 
-void tether_set_relayed(struct tether *t, bool is_relayed)
-{
-	t->is_relayed = is_relayed;
-}
-
 const struct sock_fprog *tether_filter(struct tether *t)
 {
-	return copy_filter_make(&t->filter, t->copy, t->is_relayed);
+	return copy_filter_make(&t->filter, t->copy);
 }
 
 struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemon,

@@ -21,8 +21,6 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 			  struct streams *streams, struct carried *carried);
 /* Call it after carried_serve() while the job runs. */
 void tether_serve_sockets(struct tether *t);
-/* Takes GuestAssign.relays_descriptors. Without it the tether does nothing. */
-void tether_set_relayed(struct tether *t, bool is_relayed);
 /* Sets the copy's view. Returns its filter, which lasts as long as @t, or NULL if it needs none. */
 const struct sock_fprog *tether_filter(struct tether *t);
 /* Takes the listener of such a filter. @tether is a struct tether. */
@@ -40,7 +38,7 @@ bool tether_needs_home(void);
 bool tether_has_locked(const struct tether *t);
 /* Takes the reads that a sample has found; the filter misses those on a duplicate. */
 void tether_note_awaited(struct tether *t, const struct awaited_input *a);
-/* These carry what a move must know of shared input. An older guest sends nothing. */
+/* These carry what a move must know of shared input. A parked image may lack it. */
 void tether_pack(const struct tether *t, struct packer *p);
 void tether_unpack(struct tether *t, struct unpacker *u);
 /* The job has the deputy's pipe in place of @stream, which may be LINK_CONTROL for none. */

@@ -67,7 +67,6 @@ static void build(unsigned int traits, uint32_t count)
 	const struct job_copy c = {.tree = (char *)(traits & AWAY ? "/mfs/1" : "/"),
 				   .spec = &spec,
 				   .traps = traps,
-				   .has_lane = true,
 				   .watches_names = traits & TAIL};
 
 	for (uint32_t i = 0; i < count; i++) {
