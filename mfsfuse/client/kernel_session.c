@@ -155,7 +155,7 @@ static void keep_daemon_fds(bool keep)
 		(void)fd_set_cloexec(fd, !keep);
 }
 
-/* A daemon before 0.4.0 passes only one connection. */
+/* A caller other than the daemon may pass only one connection. */
 static bool has_second_connection(void)
 {
 	struct stat first, second;

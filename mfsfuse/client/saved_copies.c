@@ -57,8 +57,6 @@ void saved_copies_read(int fd)
 
 		if (!i || !i->peer)
 			continue;
-		/* The kernel may write the page back before the server has named its features. */
-		i->peer->features |= MFS_FEATURE_PATCH;
 		(void)page_copies_take(i, c.uid, c.off, c.data, PAGE, PAGE);
 	}
 	fd_close(fd);

@@ -125,43 +125,36 @@ static void reply_init(struct reply *rp, const struct request *rq, uint8_t *buf)
 static int serve_hello(struct receiver *rx, struct request *rq, struct reply *rp)
 {
 	struct unpacker in = {.data = rq->body, .len = rq->h.len};
-	struct mfs_hello h, mine = {.version_min = MFS_VERSION_MIN};
+	struct mfs_hello h, mine = {.epoch = server.epoch,
+				    .era = server.era,
+				    .node = server.node,
+				    .delegates = deleg_is_available()};
 	struct conn *previous;
 	bool resumed;
-	int r;
+	int r = mfs_get_hello(&in, &h);
 
-	mfs_get_hello(&in, &h);
-	if (in.failed || h.home > UINT32_MAX)
+	if (r == -EPROTONOSUPPORT) {
+		rp->h.err = EPROTONOSUPPORT;
+		mfs_put_hello(&rp->out, &mine);
+		conn_send(rx->conn, rp);
+	}
+	if (r < 0 || h.home > UINT32_MAX)
 		return -EPROTO;
 	/* Other nodes come through mosixd, after the exports. Their jobs on this node do not. */
 	if (h.home && h.home != h.node && !exports_await())
 		return -EAGAIN;
-	if (h.version_min > MFS_VERSION_MAX || h.version_max < MFS_VERSION_MIN) {
-		rp->h.err = EPROTONOSUPPORT;
-	} else {
-		r = session_get(h.session, &rx->s, &resumed);
-		if (r < 0)
-			return r;
-		rx->number = session_number_conn(rx->s);
-		rx->s->node = h.node;
-		rx->s->home = (uint32_t)h.home;
-		rx->s->journal = h.journal;
-		rx->s->features = h.features;
-		mine.resumed = resumed;
-		mine.must_retake = lock_owners_has_lost(rx->s);
-	}
-	mine.version_max = h.version_max < MFS_VERSION_MAX ? h.version_max : MFS_VERSION_MAX;
-	mine.epoch = server.epoch;
-	mine.era = server.era;
-	mine.node = server.node;
-	mine.features = h.features & (deleg_features() | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
-				      MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS |
-				      MFS_FEATURE_CONFIRMS | MFS_FEATURE_QUESTIONS);
+	r = session_get(h.session, &rx->s, &resumed);
+	if (r < 0)
+		return r;
+	rx->number = session_number_conn(rx->s);
+	rx->s->node = h.node;
+	rx->s->home = (uint32_t)h.home;
+	rx->s->journal = h.journal;
+	mine.resumed = resumed;
+	mine.must_retake = lock_owners_has_lost(rx->s);
 	memcpy(mine.session, h.session, sizeof(mine.session));
 	mfs_put_hello(&rp->out, &mine);
 	conn_send(rx->conn, rp);
-	if (rp->h.err)
-		return -EPROTO;
 	FAIL_POINT("mfs/greeted");
 	if (!session_attach(rx->s, rx->conn, rx->number, &previous))
 		return -ECONNRESET;

@@ -9,6 +9,7 @@
 #include <errno.h>
 
 #include "common/array.h"
+#include "common/protocol.h"
 
 static_assert(sizeof(struct mfs_fh) == MFS_FH_SIZE, "a handle has no holes");
 
@@ -234,9 +235,8 @@ void mfs_get_lock(struct unpacker *in, struct mfs_lock *l)
 
 void mfs_put_hello(struct packer *o, const struct mfs_hello *h)
 {
-	pack_u32(o, h->version_min);
-	pack_u32(o, h->version_max);
-	pack_u64(o, h->features);
+	pack_u32(o, MOSIX_PROTOCOL);
+	pack_u32(o, h->delegates != 0);
 	pack_u64(o, h->epoch);
 	pack_raw(o, h->session, sizeof(h->session));
 	pack_u32(o, h->node);
@@ -247,19 +247,20 @@ void mfs_put_hello(struct packer *o, const struct mfs_hello *h)
 	pack_u64(o, h->journal);
 }
 
-void mfs_get_hello(struct unpacker *in, struct mfs_hello *h)
+int mfs_get_hello(struct unpacker *in, struct mfs_hello *h)
 {
-	h->version_min = unpack_u32(in);
-	h->version_max = unpack_u32(in);
-	h->features = unpack_u64(in);
+	if (unpack_u32(in) != MOSIX_PROTOCOL && !in->failed)
+		return -EPROTONOSUPPORT;
+	h->delegates = unpack_u32(in);
 	h->epoch = unpack_u64(in);
 	unpack_copy(in, h->session, sizeof(h->session));
 	h->node = unpack_u32(in);
 	h->resumed = unpack_u32(in);
-	h->era = in->len ? unpack_u64(in) : 0;
-	h->home = in->len ? unpack_u64(in) : 0;
-	h->must_retake = in->len ? unpack_u64(in) : 0;
-	h->journal = in->len ? unpack_u64(in) : 0;
+	h->era = unpack_u64(in);
+	h->home = unpack_u64(in);
+	h->must_retake = unpack_u64(in);
+	h->journal = unpack_u64(in);
+	return in->failed ? -EPROTO : 0;
 }
 
 int mfs_parse_name(const char *p, size_t len, char *ret)

@@ -6,7 +6,8 @@
  * little-endian. A request carries the credentials of the calling process and a number (xid) that
  * its reply repeats; replies come in any order. File data is the whole body of a WRITE request and
  * of a READ reply, so that it can go from file to socket without being touched. The first request
- * of a connection is HELLO. Operations from MFS_OP_CALLBACK on go from server to client.
+ * of a connection is HELLO; the server refuses another MOSIX_PROTOCOL than its own. Operations from
+ * MFS_OP_CALLBACK on go from server to client.
  *
  * A handle (struct mfs_fh) identifies an inode. It holds all that the server needs to find the
  * inode again, even after a restart. For the same reason the client chooses the number that
@@ -24,9 +25,6 @@
 #include <string.h>
 
 #include "common/pack.h"
-
-#define MFS_VERSION_MIN 1
-#define MFS_VERSION_MAX 1
 
 #define MFS_HDR_SIZE 104
 #define MFS_FH_SIZE 40
@@ -54,7 +52,7 @@
 enum mfs_op {
 	MFS_OP_NONE = 0,
 	MFS_OP_HELLO = 1,
-	MFS_OP_PING = 2,   /* body: u64 xid…, see MFS_FEATURE_CONFIRMS */
+	MFS_OP_PING = 2,   /* body: u64 xid… of requests that the client will never resend */
 	MFS_OP_CANCEL = 3, /* a: xid of a waiting lock request; no reply of its own */
 	MFS_OP_FORGET = 4, /* body: fh… */
 
@@ -77,10 +75,7 @@ enum mfs_op {
 	 */
 	MFS_OP_RENAME = 26,
 
-	/*
-	 * With MFS_FEATURE_MAPS, OPEN and CREATE also have c: enum mfs_map_check -> a: 1 = the file
-	 * must not be mapped.
-	 */
+	/* OPEN and CREATE also have c: enum mfs_map_check -> a: 1 = the file must not be mapped. */
 	MFS_OP_OPEN = 30,      /* file: new number, a: flags -> attr */
 	MFS_OP_CREATE = 31,    /* file, a: flags, b: mode; name -> attr */
 	MFS_OP_TMPFILE = 32,   /* file, a: flags, b: mode -> attr */
@@ -100,18 +95,18 @@ enum mfs_op {
 	 */
 	MFS_OP_FLUSH = 43,
 	/*
-	 * Needs MFS_FEATURE_PATCH. file, a: offset; body: {u32 offset relative to a, u32 length,
+	 * file, a: offset; body: {u32 offset relative to a, u32 length,
 	 * data}…
 	 */
 	MFS_OP_PATCH = 44,
 	/*
 	 * Only root may send this. file, a: 1 = readers may be left out -> a: how others have the
-	 * file open (enum mfs_use). Older servers return ENOSYS.
+	 * file open (enum mfs_use).
 	 */
 	MFS_OP_USES = 45,
 	MFS_OP_ANSWER = 46, /* answers ASK. a: its number, b: 1 = yes; no reply */
 	/*
-	 * Needs MFS_FEATURE_STAT. Like READDIR, with attributes (struct mfs_listed). b, at most
+	 * Like READDIR, with attributes (struct mfs_listed). b, at most
 	 * MFS_LIST_MAX, limits the size of the entries without their attributes.
 	 */
 	MFS_OP_LIST = 47,
@@ -128,33 +123,28 @@ enum mfs_op {
 	 */
 	MFS_OP_FLOCK = 62,
 	/*
-	 * Only root may send these two; older servers return ENOSYS. file, a: owner, b: enum
+	 * Only root may send these two. file, a: owner, b: enum
 	 * mfs_holder. OFFER_LOCKS replies with a struct mfs_ticket, which is the body of
 	 * JOIN_LOCKS.
 	 */
 	MFS_OP_OFFER_LOCKS = 63,
 	MFS_OP_JOIN_LOCKS = 64,
 
-	/* Delegations, with MFS_FEATURE_DELEGATIONS. */
+	/* Delegations. */
 	MFS_OP_DELEGATE = 70, /* the client's cache is empty; it accepts grants from now on */
 	MFS_OP_RECALLED = 71, /* a: number of a completed recall; no reply */
 	MFS_OP_RETURN = 72,   /* asks the server to recall node; no reply */
 
 	/*
-	 * Needs MFS_FEATURE_EVENTS and read permission on node. a: mask of inotify(7) events to
+	 * Needs read permission on node. a: mask of inotify(7) events to
 	 * report; 0 ends the watch. b: also report likely changes of the last b seconds. c: 1 if
 	 * b covers the whole gap; else every file counts as changed.
 	 */
 	MFS_OP_EVENTS = 73,
 
-	/* Only older clients send these two, and go on after any error. */
-	MFS_OP_GET_PROFILE = 74, /* a: a hash of the user's program -> profile */
-	MFS_OP_ADD_PROFILE = 75, /* a: the same; profile */
-
-	/* Only root may send it; older servers return ENOSYS. struct witness_request -> the same */
+	/* Only root may send it. struct witness_request -> the same */
 	MFS_OP_WITNESS = 77,
 
-	/* These two need MFS_FEATURE_QUESTIONS. */
 	/*
 	 * Only root may send it. file, a: the asking job, b: 1 = another job on its node may map
 	 * the file -> a: enum mfs_gathering
@@ -185,30 +175,9 @@ static inline bool mfs_op_is_change(unsigned int op)
 	       op == MFS_OP_PATCH || op == MFS_OP_SETXATTR || op == MFS_OP_REMOVEXATTR;
 }
 
-enum mfs_feature {
-	MFS_FEATURE_DELEGATIONS = 1,
-	MFS_FEATURE_PATCH = 2, /* MFS_OP_PATCH */
-	MFS_FEATURE_EVENTS = 4,
-	MFS_FEATURE_MAPS = 8, /* see MFS_OP_OPEN */
-	MFS_FEATURE_MAPPERS = 16,
-	/* MFS_OP_LIST, MFS_FLAG_FIRST_BYTES, and the grants MFS_GRANT_OWN to MFS_GRANT_EMPTY */
-	MFS_FEATURE_STAT = 32,
-	MFS_FEATURE_BEHIND = 64,   /* MFS_GRANT_WRITES and its two flags */
-	MFS_FEATURE_PRIVATE = 128, /* MFS_GRANT_PRIVATE */
-	MFS_FEATURE_MIRROR = 256,  /* MFS_GRANT_MIRROR */
-	/* The recalls for all earlier changes precede each ordinary reply. */
-	MFS_FEATURE_LOG = 512,
-	/* MFS_GRANT_UNLEASED. Each REOPEN names the user who has opened the file. */
-	MFS_FEATURE_UNLEASED = 2048,
-	/* The client lists in a PING the requests that it has a reply to and will never resend. */
-	MFS_FEATURE_CONFIRMS = 4096,
-	MFS_FEATURE_QUESTIONS = 8192, /* see enum mfs_question */
-};
-
 enum mfs_question {
-	/* Needs MFS_FEATURE_MAPPERS. Does a program share memory through a mapping of the file? */
+	/* Does a program share memory through a mapping of the file? */
 	MFS_ASK_MAPPED = 0,
-	/* The others need MFS_FEATURE_QUESTIONS. */
 	MFS_ASK_RUNNING = 1, /* Does a process execute the file? */
 	/* Ends what MFS_FLAG_WANTS_ALONE has begun. The client first writes its pages back. */
 	MFS_ASK_SHARE = 2,
@@ -224,8 +193,7 @@ enum mfs_holder {
 
 enum mfs_map_check {
 	MFS_MAP_UNCHECKED = 0,
-	MFS_MAP_REFUSABLE = 1, /* the client can keep programs from mapping the file */
-	/* Only with MFS_FEATURE_MAPPERS: */
+	MFS_MAP_REFUSABLE = 1,   /* the client can keep programs from mapping the file */
 	MFS_MAP_UNREFUSABLE = 2, /* it cannot: OPEN gives EBUSY if another node maps the file */
 	MFS_MAP_REFUSED = 3,     /* it refuses mappings already */
 };
@@ -291,8 +259,7 @@ enum mfs_flag {
 	MFS_FLAG_RETAKE = 64, /* SETLK, FLOCK: the client believes that it has this lock already */
 	/* OPEN, GETATTR, SETATTR, WRITE: asks for a renewed MFS_GRANT_MIRROR, with attributes. */
 	MFS_FLAG_MIRRORED = 128,
-	/* WRITE: whether the file has O_APPEND now, which F_SETFL changes. Older clients set
-	   neither. */
+	/* WRITE: whether the file has O_APPEND now, which F_SETFL changes. */
 	MFS_FLAG_APPENDS = 1024,
 	MFS_FLAG_POSITIONED = 2048,
 	/* READ: a is 1 in the reply if nobody else will write the file before an MFS_ASK_SHARE. */
@@ -346,7 +313,7 @@ enum mfs_attr_flag {
 	MFS_ATTR_CUT_DEVICE = 64,  /* the device's minor number exceeds its twelve bits here */
 	/*
 	 * The bits above the lowest eight identify the server's device that holds the inode,
-	 * because inode numbers are unique only per device. Older servers send 0.
+	 * because inode numbers are unique only per device.
 	 */
 	MFS_ATTR_DEVICE_SHIFT = 8,
 };
@@ -390,24 +357,20 @@ struct mfs_lock {
 };
 
 struct mfs_hello {
-	uint32_t version_min, version_max;
-	uint64_t features;
+	uint64_t delegates; /* replies: the server can grant (enum mfs_grant) */
 	uint64_t epoch; /* the server's; 0 = unknown. It changes when a restart loses all state */
 	uint8_t session[MFS_SESSION_SIZE];
 	uint32_t node;    /* the sender's number; 0 = not known */
 	uint32_t resumed; /* replies: the server still had the session */
 	/*
 	 * Replies: a changed era means that a power cut has lost data that was not yet on disk. 0 =
-	 * unknown; older servers do not send this field.
+	 * unknown.
 	 */
 	uint64_t era;
-	/*
-	 * Requests: the session serves the jobs of this home, whose exports bind it too. 0 = none;
-	 * older clients do not send this field.
+	/* Requests: the session serves the jobs of this home, whose exports bind it too. 0 = none.
 	 */
 	uint64_t home;
-	/* Replies: the session lacks a lock that the client believes it has. Missing before 0.4.0.
-	 */
+	/* Replies: the session lacks a lock that the client believes it has. */
 	uint64_t must_retake;
 	uint64_t journal; /* requests: NodeInfo.journal of the client's node; 0 = not known */
 };
@@ -431,8 +394,10 @@ void mfs_put_statfs(struct packer *o, const struct mfs_statfs *s);
 void mfs_get_statfs(struct unpacker *in, struct mfs_statfs *s);
 void mfs_put_lock(struct packer *o, const struct mfs_lock *l);
 void mfs_get_lock(struct unpacker *in, struct mfs_lock *l);
+/* A hello begins with MOSIX_PROTOCOL. */
 void mfs_put_hello(struct packer *o, const struct mfs_hello *h);
-void mfs_get_hello(struct unpacker *in, struct mfs_hello *h);
+/* Returns 0, -EPROTO, or -EPROTONOSUPPORT for another number. */
+int mfs_get_hello(struct unpacker *in, struct mfs_hello *h);
 
 /*
  * Validates a name from a peer; all such names go through here. The name must be a single path

@@ -23,8 +23,7 @@ void first_bytes_ask(struct call *c)
 {
 	const bool keeps_pages = c->inode->has_pages && deleg_holds(c->inode);
 
-	if (c->peer->features & MFS_FEATURE_STAT &&
-	    (c->fi.flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY && !keeps_pages &&
+	if ((c->fi.flags & (O_ACCMODE | O_TRUNC | O_DIRECT)) == O_RDONLY && !keeps_pages &&
 	    !cached_file_exists(c->inode))
 		c->h.flags |= MFS_FLAG_FIRST_BYTES;
 }

@@ -84,7 +84,7 @@ void page_copies_free(struct inode *i, uint64_t age)
 
 bool page_copies_is_shared(const struct inode *i)
 {
-	return i->mappable_rw && !i->writes_alone && i->peer->features & MFS_FEATURE_QUESTIONS;
+	return i->mappable_rw && !i->writes_alone;
 }
 
 bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t *data, size_t len,
@@ -95,7 +95,7 @@ bool page_copies_take(struct inode *i, uint32_t uid, uint64_t off, const uint8_t
 	/* The kernel holds these pages locked, so no other thread is about to copy them. */
 	if (!is_wanted && !i->page_copy_count)
 		return false;
-	if (off % PAGE || !(i->peer->features & MFS_FEATURE_PATCH))
+	if (off % PAGE)
 		return false;
 	LOCK_SCOPE(&lock);
 	for (size_t at = 0; at < size && (is_wanted || i->page_copies); at += PAGE) {

@@ -86,11 +86,10 @@ static int32_t get_backing_id(void)
 /* Needs the lock. */
 static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 {
-	const bool extended = c->peer->features & MFS_FEATURE_MAPPERS;
 	const struct inode *i = c->inode;
 
 	if (i->unmappable)
-		return extended ? MFS_MAP_REFUSED : MFS_MAP_UNCHECKED;
+		return MFS_MAP_REFUSED;
 	if (i->rivalled && c->file->has_held_maps)
 		return MFS_MAP_REFUSED;
 	if (i->mappable_rw > i->rivalled ||
@@ -99,13 +98,12 @@ static enum mfs_map_check choose_check(const struct call *c, uint64_t now)
 	if (c->file->has_held_maps ||
 	    (!i->mappable && !(c->fi.flags & O_DIRECT) && get_backing_id()))
 		return MFS_MAP_REFUSABLE;
-	return extended ? MFS_MAP_UNREFUSABLE : MFS_MAP_UNCHECKED;
+	return MFS_MAP_UNREFUSABLE;
 }
 
 static bool has_held_maps(const struct peer *p, uint64_t job)
 {
-	return !p->view && jobid_home(job) == p->number && p->features & MFS_FEATURE_QUESTIONS &&
-	       job_mark_is_set(job, JOB_MARK_HELD_MAPS);
+	return !p->view && jobid_home(job) == p->number && job_mark_is_set(job, JOB_MARK_HELD_MAPS);
 }
 
 /* The tether holds no calls of other programs, whose auxiliary vector has shorter words. */
@@ -123,7 +121,7 @@ void maps_ask(struct call *c)
 	const uint64_t now = (uint64_t)clock_ms();
 	bool moving;
 
-	if (!(c->peer->features & MFS_FEATURE_MAPS) || (c->fi.flags & O_ACCMODE) != O_RDWR)
+	if ((c->fi.flags & O_ACCMODE) != O_RDWR)
 		return;
 	c->file->has_held_maps = has_held_maps(c->peer, c->file->job) && is_64_bit(c->pid);
 	if (c->h.op == MFS_OP_CREATE) {

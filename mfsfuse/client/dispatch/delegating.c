@@ -50,10 +50,10 @@ void deleg_ask(struct peer *p)
 	pthread_mutex_unlock(&p->lock);
 }
 
-void deleg_connected(struct peer *p, uint64_t features)
+void deleg_connected(struct peer *p, bool is_supported)
 {
 	pthread_mutex_lock(&p->lock);
-	p->deleg_supported = features & MFS_FEATURE_DELEGATIONS;
+	p->deleg_supported = is_supported;
 	p->deleg_requested = false;
 	pthread_mutex_unlock(&p->lock);
 	deleg_ask(p);

@@ -9,8 +9,8 @@
 void deleg_allow(bool allowed);
 /* Asks the server for delegations, once nothing is left of the previous ones. */
 void deleg_ask(struct peer *p);
-/* For the peer's thread: asks on a new connection, if the server's @features allow that. */
-void deleg_connected(struct peer *p, uint64_t features);
+/* For the peer's thread: asks on a new connection, if the server supports that. */
+void deleg_connected(struct peer *p, bool is_supported);
 /* Says that the drops of what an earlier process left in the kernel have begun. */
 void deleg_begin(void);
 

@@ -116,11 +116,8 @@ static void done_subscribe(struct call *c, struct result *r)
  */
 static void subscribe(struct inode *i, const struct watcher *w, uint64_t disconnected_ms)
 {
-	struct call *c;
+	struct call *c = call_new(NULL, MFS_OP_EVENTS, i, 0);
 
-	if (!(i->peer->features & MFS_FEATURE_EVENTS))
-		return;
-	c = call_new(NULL, MFS_OP_EVENTS, i, 0);
 	if (!c)
 		return;
 	c->h.uid = w->uid;

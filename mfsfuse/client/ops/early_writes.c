@@ -21,7 +21,7 @@
 
 void early_writes_ask(struct call *c, int flags)
 {
-	if (c->peer->features & MFS_FEATURE_BEHIND && !(flags & WAITING_FLAGS))
+	if (!(flags & WAITING_FLAGS))
 		c->h.flags |= MFS_FLAG_WANTS_WRITES;
 }
 

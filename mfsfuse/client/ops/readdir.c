@@ -223,8 +223,7 @@ static void done_list(struct call *c, struct result *r)
 static bool needs_attrs(struct inode *dir)
 {
 	LOCK_SCOPE(&dir->peer->lock);
-	return dir->peer->features & MFS_FEATURE_STAT &&
-	       (uint64_t)clock_ms() >= dir->attrs_listed_until;
+	return (uint64_t)clock_ms() >= dir->attrs_listed_until;
 }
 
 static void fetch_batch(fuse_req_t req, const struct fuse_file_info *fi, size_t size,

@@ -181,7 +181,7 @@ bool pages_write_back(fuse_req_t req, struct file *f, uint64_t off, const uint8_
 	const size_t step = PATCH_PAGES * PAGE;
 	struct write_back *w;
 
-	if (off % PAGE || !(f->peer->features & MFS_FEATURE_PATCH))
+	if (off % PAGE)
 		return false;
 	w = malloc(sizeof(*w));
 	if (!w)

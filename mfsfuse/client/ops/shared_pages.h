@@ -32,7 +32,7 @@ void pages_take_written(struct inode *i, uint32_t uid, uint64_t off, const uint8
 			size_t len);
 /*
  * Sends the pages that the kernel writes back, only their changed words where a copy exists, and
- * answers @req. Returns false and does nothing if the server is too old, @off is not page-aligned
+ * answers @req. Returns false and does nothing if @off is not page-aligned
  * or memory is short.
  */
 bool pages_write_back(fuse_req_t req, struct file *f, uint64_t off, const uint8_t *data,

@@ -249,7 +249,7 @@ static void note_failure(struct peer *p, int r)
 }
 
 /* Connects, and restores at the server what it has lost. Returns 0 or a negative errno. */
-static int open_session(struct peer *p, struct stream **ret)
+static int open_session(struct peer *p, struct stream **ret, bool *ret_delegates)
 {
 	_cleanup_(stream_freep) struct stream *s = NULL;
 	struct server_news news;
@@ -266,6 +266,7 @@ static int open_session(struct peer *p, struct stream **ret)
 		return r;
 	p->needs_reopen = p->has_lost_locks = false;
 	*ret = steal_ptr(s);
+	*ret_delegates = news.delegates;
 	return 0;
 }
 
@@ -278,19 +279,20 @@ void *peer_thread(void *arg)
 
 	for (;;) {
 		struct stream *s;
+		bool delegates = false;
 
 		wait_wanted(p);
 		while (connections_are_held)
 			usleep(1000);
 		if (!body)
 			body = malloc(MFS_BODY_MAX);
-		r = body ? open_session(p, &s) : -ENOMEM;
+		r = body ? open_session(p, &s, &delegates) : -ENOMEM;
 		if (r < 0) {
 			note_failure(p, r);
 			continue;
 		}
 		connection_up(p, s);
-		deleg_connected(p, p->features);
+		deleg_connected(p, delegates);
 		questions_catch_up(p);
 		subscriptions_renew(p);
 		denied_recheck(p);

@@ -151,7 +151,7 @@ static void done_work_in(struct call *c, struct result *r)
 static bool is_connected(struct peer *p)
 {
 	LOCK_SCOPE(&p->lock);
-	return p->stream && p->features & MFS_FEATURE_QUESTIONS;
+	return p->stream;
 }
 
 static void tell_server(struct server_dirs *s)

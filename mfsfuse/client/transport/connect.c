@@ -142,13 +142,6 @@ int call_sync(struct stream *s, struct mfs_hdr *h, const struct packer *out, str
 static int exchange_hello(struct peer *p, struct stream *s, struct server_news *ret)
 {
 	struct mfs_hello h = {
-		.version_min = MFS_VERSION_MIN,
-		.version_max = MFS_VERSION_MAX,
-		.features = MFS_FEATURE_DELEGATIONS | MFS_FEATURE_PATCH | MFS_FEATURE_EVENTS |
-			    MFS_FEATURE_MAPS | MFS_FEATURE_MAPPERS | MFS_FEATURE_STAT |
-			    MFS_FEATURE_BEHIND | MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR |
-			    MFS_FEATURE_LOG | MFS_FEATURE_UNLEASED | MFS_FEATURE_CONFIRMS |
-			    MFS_FEATURE_QUESTIONS,
 		.epoch = p->epoch,
 		.node = client.self,
 		.home = p->view,
@@ -170,9 +163,9 @@ static int exchange_hello(struct peer *p, struct stream *s, struct server_news *
 	if (reply.err)
 		return -(int)reply.err;
 	in.len = reply.len;
-	mfs_get_hello(&in, &h);
-	if (in.failed)
-		return -EPROTO;
+	r = mfs_get_hello(&in, &h);
+	if (r < 0)
+		return r;
 	/* Check the number: nodes may have swapped addresses, and all have the same key. */
 	if (h.node && h.node != p->number) {
 		if (p->wrong_node != h.node)
@@ -192,7 +185,7 @@ static int exchange_hello(struct peer *p, struct stream *s, struct server_news *
 	p->epoch = h.epoch;
 	ret->has_lost_power = p->era && h.era && h.era != p->era;
 	p->era = h.era;
-	p->features = h.features;
+	ret->delegates = h.delegates;
 	return 0;
 }
 

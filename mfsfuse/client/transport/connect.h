@@ -12,6 +12,7 @@
 struct server_news {
 	bool has_restarted;  /* it numbers its recalls from the beginning */
 	bool has_lost_power; /* changes that were not on disk may be gone */
+	bool delegates;      /* as in struct mfs_hello */
 };
 
 /* Connects, blocking for a few seconds at most. Returns 0 or a negative errno. */

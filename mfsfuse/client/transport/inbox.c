@@ -53,8 +53,6 @@ void inbox_confirm(struct peer *p, struct answered_calls *a, uint64_t xid)
 	uint8_t body[sizeof(a->xids) / 2];
 	struct packer out = packer_on(body, sizeof(body));
 
-	if (!(p->features & MFS_FEATURE_CONFIRMS))
-		return;
 	a->xids[a->count++] = xid;
 	if (a->count < ARRAY_SIZE(a->xids))
 		return;

@@ -7,7 +7,7 @@
 
 #define CONFIRMED_AT_ONCE 256u
 
-/* The calls whose replies the server still keeps (MFS_FEATURE_CONFIRMS), oldest first. */
+/* The calls whose replies the server still keeps, oldest first. */
 struct answered_calls {
 	uint64_t xids[2 * CONFIRMED_AT_ONCE];
 	unsigned int count;

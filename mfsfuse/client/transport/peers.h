@@ -41,8 +41,7 @@ struct write_back_queue {
 
 struct peer {
 	uint32_t number;
-	uint32_t view;             /* 0, or the home of the jobs that use this view: peer_view() */
-	_Atomic uint64_t features; /* the server's: enum mfs_feature */
+	uint32_t view; /* 0, or the home of the jobs that use this view: peer_view() */
 	atomic_uint inotify_watches; /* inotify watches on its inodes (inotify/subscriptions.c) */
 	struct {
 		atomic_uint_fast64_t requests; /* kernel requests sent to the server */
@@ -93,7 +92,7 @@ struct peer {
 	uint64_t session_count;   /* sessions with the server; changes only without a stream */
 
 	/* Delegations. */
-	bool deleg_supported;    /* the server supports delegations */
+	bool deleg_supported;    /* see mfs_hello.delegates */
 	bool deleg_requested;    /* MFS_OP_DELEGATE is in flight */
 	uint64_t dir_changed_ms; /* see cache/known_directories.c */
 	struct write_back_queue write_back;

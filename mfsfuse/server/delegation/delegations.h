@@ -28,8 +28,8 @@ void deleg_block_signals(void);
 
 /* recalls.c */
 
-/* Returns the delegation features that HELLO may offer. */
-uint64_t deleg_features(void);
+/* False if the server cannot watch files, and so grants nothing. */
+bool deleg_is_available(void);
 
 /* Stops grants to a session that has a new connection, until its client confirms an empty cache. */
 void deleg_pause(struct session *s);

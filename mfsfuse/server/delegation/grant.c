@@ -82,8 +82,6 @@ static bool read_candidate(const struct session *s, struct candidate *c)
 	if (mounts_find_fd(c->fd, &c->mount) < 0 || deleg_key(c->fd, &c->key) < 0 ||
 	    (c->dir && !has_mode(c->fd, S_IFDIR, 0, 0)))
 		return false;
-	if (c->mount.is_shared && !(s->features & MFS_FEATURE_UNLEASED))
-		return false;
 	return !c->mount.is_polled || polling_admit(c->fd, &c->mount, &c->version);
 }
 
@@ -178,7 +176,7 @@ static uint64_t name_grants(const struct hold *h)
 		return 0;
 	if (h->all_may_search)
 		return MFS_GRANT_NAME | (h->all_may_list ? MFS_GRANT_LIST : 0);
-	return h->s->features & MFS_FEATURE_STAT ? MFS_GRANT_OWN : 0;
+	return MFS_GRANT_OWN;
 }
 
 static uint64_t hold_grant_name(struct hold *h, const char *name)
@@ -261,7 +259,7 @@ void grant_empty(const struct request *rq, const struct mfs_fh *fh, int dir, str
 {
 	struct hold *h;
 
-	if (!request_has_feature(rq, MFS_FEATURE_STAT) || !grant_begin(rq, rp))
+	if (!grant_begin(rq, rp))
 		return;
 	h = grant_hold(rq->s, fh, dir, true);
 	if (h && !h->o->polled && !h->o->changed_age && is_empty_directory(dir)) {

@@ -33,10 +33,9 @@ static bool is_on_exec_mount(int fd)
 	return fstatvfs(fd, &v) == 0 && !(v.f_flag & ST_NOEXEC);
 }
 
-static bool can_grant_stat(const struct request *rq, const struct mfs_attr *a)
+static bool can_grant_stat(const struct mfs_attr *a)
 {
-	return request_has_feature(rq, MFS_FEATURE_STAT) &&
-	       (S_ISREG(a->mode) || S_ISLNK(a->mode)) && !is_recent_change(a->ctime);
+	return (S_ISREG(a->mode) || S_ISLNK(a->mode)) && !is_recent_change(a->ctime);
 }
 
 /*
@@ -49,7 +48,7 @@ bool grant_stat(const struct request *rq, int fd, struct mfs_attr *a, struct rep
 	struct hold *h;
 	bool granted;
 
-	if (!can_grant_stat(rq, a) || !grant_begin(rq, rp))
+	if (!can_grant_stat(a) || !grant_begin(rq, rp))
 		return false;
 	h = grant_hold(rq->s, &a->fh, fd, false);
 	granted = h && !writers_exist(fd);
@@ -114,8 +113,7 @@ static uint64_t open_grants(const struct request *rq, int fd, bool is_nfs)
 	    has_xattr(fd, "security.capability"))
 		return 0;
 	if ((st.st_mode & 0444) != 0444 || may_have_acl(fd, is_nfs)) {
-		if (!request_has_feature(rq, MFS_FEATURE_PRIVATE) || st.st_uid == 0 ||
-		    st.st_uid != rq->h.uid || !(st.st_mode & S_IRUSR))
+		if (st.st_uid == 0 || st.st_uid != rq->h.uid || !(st.st_mode & S_IRUSR))
 			return 0;
 		grants |= MFS_GRANT_PRIVATE;
 		exec = S_IXUSR;
@@ -248,7 +246,7 @@ static void grant_leased(const struct request *rq, int fd, struct reply *rp)
 	is_system = lease_is_system_file(fd);
 	for_long = calm && !(is_system && lease_is_account_file(fd)) &&
 		   check_worth_delegating(&rq->h.node, &st, is_system);
-	briefly = request_has_feature(rq, MFS_FEATURE_STAT) && !is_system;
+	briefly = !is_system;
 	h = for_long || briefly ? hold_leased(rq, fd) : NULL;
 	grants = h && for_long ? open_grants(rq, fd, false) : 0;
 	if (grants)

@@ -28,8 +28,7 @@ static void grant_period(struct hold *h, struct reply *rp)
 
 void mirror_begin(const struct request *rq, struct hold *h, int fd, struct reply *rp)
 {
-	if (request_has_feature(rq, MFS_FEATURE_MIRROR) && h->fh.kind == MFS_FH_HANDLE &&
-	    local_changes_watch(h->o, fd))
+	if (h->fh.kind == MFS_FH_HANDLE && local_changes_watch(h->o, fd))
 		grant_period(h, rp);
 }
 

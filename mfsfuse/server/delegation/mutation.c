@@ -214,8 +214,7 @@ void mutation_end(struct mutation *m)
 /* No program learns anything from the reply to a request that it does not wait for. */
 void deleg_catch_up(const struct request *rq)
 {
-	if (!deleg.is_available || !request_has_feature(rq, MFS_FEATURE_LOG) ||
-	    rq->h.flags & MFS_FLAG_BEHIND)
+	if (!deleg.is_available || rq->h.flags & MFS_FLAG_BEHIND)
 		return;
 	credentials_raise();
 	LOCK_SCOPE(&deleg.lock);

@@ -18,12 +18,9 @@
 #define RECALLS_MAX 4096u     /* outstanding for one hold */
 #define DISCONNECTED_MS 2000u /* a disconnected client has dropped its cache by then */
 
-uint64_t deleg_features(void)
+bool deleg_is_available(void)
 {
-	if (!deleg.is_available)
-		return 0;
-	return MFS_FEATURE_DELEGATIONS | MFS_FEATURE_STAT | MFS_FEATURE_BEHIND |
-	       MFS_FEATURE_PRIVATE | MFS_FEATURE_MIRROR | MFS_FEATURE_LOG | MFS_FEATURE_UNLEASED;
+	return deleg.is_available;
 }
 
 /* ------------------------------------------------------------------ recalls */

@@ -370,9 +370,6 @@ int exports_check(const struct request *rq)
 	case MFS_OP_RECALLED:
 	case MFS_OP_RETURN:
 		return 0;
-	/* The server keeps no profiles. Older clients get ENOSYS, and do without. */
-	case MFS_OP_GET_PROFILE:
-	case MFS_OP_ADD_PROFILE:
 	/* These are not requests of a session. */
 	case MFS_OP_NONE:
 	case MFS_OP_HELLO:

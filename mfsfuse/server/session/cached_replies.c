@@ -10,8 +10,6 @@
  * whose confirmation was lost with a connection or a process.
  */
 #define UNCONFIRMED_MAX 65536u
-/* Clients before 0.5.0 confirm nothing, so their table is always full. */
-#define OLD_CLIENT_MAX 4096u
 
 struct cached_reply {
 	struct mfs_hdr h;
@@ -38,8 +36,6 @@ void cached_replies_remove(struct session *s, uint64_t xid)
 
 void cached_replies_add(struct session *s, const struct mfs_hdr *h, const uint8_t *body, size_t len)
 {
-	const unsigned int max =
-		s->features & MFS_FEATURE_CONFIRMS ? UNCONFIRMED_MAX : OLD_CLIENT_MAX;
 	struct cached_reply *c = calloc(1, sizeof(*c));
 
 	if (!c)
@@ -48,7 +44,7 @@ void cached_replies_add(struct session *s, const struct mfs_hdr *h, const uint8_
 	c->h.len = (uint32_t)MIN(len, sizeof(c->body));
 	memcpy(c->body, body, c->h.len);
 	cached_replies_remove(s, h->xid);
-	if (HASH_COUNT(s->cached_replies) >= max)
+	if (HASH_COUNT(s->cached_replies) >= UNCONFIRMED_MAX)
 		cached_replies_remove(s, s->cached_replies->h.xid);
 	HASH_ADD(hh, s->cached_replies, h.xid, sizeof(c->h.xid), c);
 	if (!c->hh.tbl)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A session's replies to requests that must not run twice. A client that has missed a reply resends
- * the request, and gets the cached one. A reply stays until the client confirms it
- * (MFS_FEATURE_CONFIRMS), so no number of later requests can push it out.
+ * the request, and gets the cached one. A reply stays until the client confirms it in a PING,
+ * so no number of later requests can push it out.
  *
  * All functions need the session's lock.
  */

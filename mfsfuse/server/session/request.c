@@ -85,11 +85,6 @@ int request_become(const struct request *rq)
 	return credentials_become(rq->h.uid, rq->h.gid);
 }
 
-bool request_has_feature(const struct request *rq, uint64_t feature)
-{
-	return rq->s->features & feature;
-}
-
 int request_name(const struct request *rq, char ret[MFS_NAME_MAX + 1])
 {
 	return mfs_parse_name((const char *)rq->body, rq->h.len, ret);

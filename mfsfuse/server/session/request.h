@@ -73,8 +73,6 @@ struct request *request_take_aside(struct session *s, uint32_t uid);
  * inode_fd_open(), inode_describe() and mutation_end() call that function.
  */
 int request_become(const struct request *rq);
-/* True if the request's client supports @feature (enum mfs_feature). */
-bool request_has_feature(const struct request *rq, uint64_t feature);
 /* Parses a request body that consists of a single name. */
 int request_name(const struct request *rq, char ret[MFS_NAME_MAX + 1]);
 

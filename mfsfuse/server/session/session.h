@@ -29,7 +29,6 @@ struct session {
 	_Atomic uint32_t node;
 	_Atomic uint32_t home;    /* of the jobs that use the session; 0: the node's own programs */
 	_Atomic uint64_t journal; /* see struct mfs_hello */
-	_Atomic uint64_t features; /* the client's: enum mfs_feature */
 
 	_Atomic int64_t retry_until_ms; /* see fleeting_files.h */
 	atomic_uint_fast64_t requests, read_bytes, written_bytes;

@@ -29,11 +29,9 @@ static struct question *questions;
 static void ask_session(struct session *s, void *arg)
 {
 	struct question *q = arg;
-	const uint64_t feature =
-		q->callback.b == MFS_ASK_MAPPED ? MFS_FEATURE_MAPPERS : MFS_FEATURE_QUESTIONS;
 	struct mfs_hdr callback = q->callback;
 
-	if (s->features & feature && q->is_for(s, q->arg, &callback.node))
+	if (q->is_for(s, q->arg, &callback.node))
 		q->asked += conn_callback(s, &callback, NULL);
 }
 

@@ -35,7 +35,6 @@ enum record_kind {
 	RECORD_LOCK_OWNER = 4,
 	RECORD_PIN = 5,
 	RECORD_REPLY = 6,
-	RECORD_EVICTED = 7, /* only 0.4.0 writes it */
 	RECORD_LINK_PATH = 8,
 	RECORD_NFS_PIN = 9,
 };
@@ -133,7 +132,6 @@ static void save_session(struct saver *v, struct session *s)
 {
 	mfs_put_string(&v->out, (const char *)s->id, sizeof(s->id));
 	pack_u32(&v->out, s->node);
-	pack_u64(&v->out, s->features);
 	end_record(v, RECORD_SESSION);
 	for (const struct served_file *f = s->files; f; f = f->hh.next)
 		save_file(v, f);
@@ -210,7 +208,6 @@ static int restore_session(struct unpacker *in, struct session **ret)
 	if (r < 0)
 		return r;
 	(*ret)->node = unpack_u32(in);
-	(*ret)->features = unpack_u64(in);
 	session_put(*ret); /* it stays: only this thread expires sessions */
 	LOCK_SCOPE(&(*ret)->lock);
 	(*ret)->disconnected_ms = (uint64_t)clock_ms();
@@ -330,8 +327,6 @@ static int restore_record(uint32_t kind, struct unpacker *in, struct session **s
 		return restore_pin(*s, in, kind == RECORD_NFS_PIN);
 	case RECORD_REPLY:
 		return restore_reply(*s, in);
-	case RECORD_EVICTED:
-		return 0;
 	default:
 		return -EINVAL;
 	}

@@ -6,7 +6,7 @@ import struct
 import sys
 
 from peer import (CREATE, EVENTS, GETATTR, HELLO, LINK, LOOKUP, MKDIR, OPEN, OPENDIR, PARENT, PATCH, PING, READ,
-                  READDIR, RENAME, REPLY, ROOT, SYMLINK, UNLINK, WRITE, Peer, string)
+                  READDIR, RENAME, REPLY, ROOT, SYMLINK, UNLINK, WRITE, Peer, protocol_of, string)
 
 SOCK, HOME, FILE_SYSTEM = sys.argv[1:]
 
@@ -109,8 +109,12 @@ q = Peer(SOCK, hello=False)
 q.send(LOOKUP, b"srv")
 assert q.is_closed()
 q = Peer(SOCK, hello=False)
-q.send(HELLO, b"short")
+q.send(HELLO, struct.pack("<IB", protocol_of(SOCK), 0))
 assert q.is_closed()
+for other in (protocol_of(SOCK) - 1, protocol_of(SOCK) + 1):
+    q = Peer(SOCK, hello=False)
+    assert q.greet(other).err == errno.EPROTONOSUPPORT
+    assert q.is_closed()
 
 # Truncated bodies, and random bytes.
 for op in range(70):

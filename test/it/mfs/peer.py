@@ -1,4 +1,5 @@
 """A minimal client of mosix-mfsd, with which tests send requests in any order, including malformed ones."""
+import functools
 import os
 import select
 import socket
@@ -7,7 +8,6 @@ import struct
 HDR = struct.Struct("<IHHQIIIIQQQQ")
 ROOT = bytes(40)
 REPLY, REPLAY, SAME_SESSION = 1, 2, 32
-CONFIRMS = 4096
 HELLO, PING = 1, 2
 LOOKUP, PARENT, GETATTR, SETATTR, READLINK, ACCESS = 10, 11, 12, 13, 14, 15
 MKDIR, SYMLINK, LINK, UNLINK, RENAME = 21, 22, 23, 24, 26
@@ -24,8 +24,14 @@ class Reply:
         self.body = body
 
 
+@functools.cache
+def protocol_of(path):
+    """The server names its number when it refuses another."""
+    return struct.unpack_from("<I", Peer(path, hello=False).greet(0).body)[0]
+
+
 class Peer:
-    def __init__(self, path, hello=True, session=None, features=0):
+    def __init__(self, path, hello=True, session=None):
         self.s = socket.socket(socket.AF_UNIX)
         self.s.settimeout(10)
         self.s.connect(path)
@@ -33,8 +39,10 @@ class Peer:
         self.came = []  # messages that were received but not yet consumed
         self.session = session or os.urandom(16)
         if hello:
-            body = struct.pack("<IIQQ16sII", 1, 1, features, 0, self.session, 9, 0)
-            assert self.call(HELLO, body)[0] == 0
+            assert self.greet(protocol_of(path)).err == 0
+
+    def greet(self, protocol):
+        return self.answer(self.send(HELLO, struct.pack("<IIQ16sII32x", protocol, 0, 0, self.session, 9, 0)))
 
     def send(self, op, body=b"", node=ROOT, file=0, a=0, b=0, c=0, uid=0, gid=0, length=None, flags=0):
         """Sends a request and returns its number (xid)."""

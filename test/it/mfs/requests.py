@@ -15,7 +15,7 @@ import subprocess
 import sys
 import time
 
-from peer import (ACCESS, CONFIRMS, CREATE, DELEGATE, EVENT, EVENTS, FLUSH, LOOKUP, MKDIR, OPEN, PING, RECALL, RECALLED,
+from peer import (ACCESS, CREATE, DELEGATE, EVENT, EVENTS, FLUSH, LOOKUP, MKDIR, OPEN, PING, RECALL, RECALLED,
                   RELEASE, RENAME, REPLAY, SAME_SESSION, SETATTR, SETLK, WRITE, Peer, string)
 
 PROGRAM, TREE, STEP = sys.argv[1:]
@@ -127,9 +127,9 @@ def as_user(p, uid):
             assert p.answer(xid).err == 0
 
 
-def reconnect(p, features=0):
+def reconnect(p):
     """Returns a new connection of the same session, which the server has made the current one."""
-    q = Peer(SOCK, session=p.session, features=features)
+    q = Peer(SOCK, session=p.session)
     q.xid = p.xid + 1000
     assert q.call(PING)[0] == 0
     return q
@@ -269,7 +269,7 @@ def overtaken_after_hello(server):
 
 def lost_under_load(_):
     """The server answers thousands of requests between a reply that is lost and the resent request."""
-    p = Peer(SOCK, features=CONFIRMS)
+    p = Peer(SOCK)
     parent = p.find("srv")
     assert p.call(CREATE, b"log", node=parent, file=1, a=os.O_WRONLY | os.O_APPEND, b=0o600)[0] == 0
     made, appended = p.send(MKDIR, b"d", node=parent, a=0o700), p.send(WRITE, b"once", file=1)
@@ -277,7 +277,7 @@ def lost_under_load(_):
     for _ in range(100):
         for xid in [p.send(MKDIR, b"f", node=parent) for _ in range(50)]:
             assert p.answer(xid).err == errno.EEXIST
-    q = reconnect(p, CONFIRMS)
+    q = reconnect(p)
     assert q.answer(resend(q, made, MKDIR, b"d", node=parent, a=0o700)).err == 0
     assert q.answer(resend(q, appended, WRITE, b"once", file=1)).err == 0
     assert os.path.getsize(TREE + "/srv/log") == len("once")

@@ -277,7 +277,7 @@ static int connect_new_node(void **state)
 	test_socketpair(fds);
 	server_fd = fds[0];
 	assert_int_equal(stream_new_plain(&peer->stream, fds[1]), 0);
-	deleg_connected(peer, MFS_FEATURE_DELEGATIONS);
+	deleg_connected(peer, true);
 	server_answers(MFS_OP_DELEGATE, &a_file, 0, FIRST_AGE);
 	return 0;
 }
@@ -461,7 +461,6 @@ static struct file *map_file(void)
 	struct inode *i = inode_get(look_up_at_server("f", &a_file, 0, FIRST_AGE).entry.nodeid);
 	struct file *f = file_new(NULL, i, O_RDWR, false);
 
-	peer->features = MFS_FEATURE_PATCH | MFS_FEATURE_QUESTIONS;
 	assert_true(file_add(f, i));
 	assert_int_equal(maps_open(f, &(struct fuse_file_info){0}, false), 0);
 	pages_take(i, ALICE, 0, zeros, PAGE, PAGE);

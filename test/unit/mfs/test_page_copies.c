@@ -13,7 +13,7 @@
 #define OURS 'w'   /* what programs on this node store */
 #define THEIRS 't' /* what the server has by now */
 
-static struct peer peer = {.features = MFS_FEATURE_PATCH | MFS_FEATURE_QUESTIONS};
+static struct peer peer;
 static struct inode inode = {.peer = &peer};
 static uint8_t mapped[SIZE], served[SIZE];
 

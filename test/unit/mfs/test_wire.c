@@ -101,11 +101,8 @@ static void test_body_round_trips(void **state)
 	const struct mfs_setattr s = {.valid = 255, .mode = 1, .size = 2, .mtime = -3};
 	const struct mfs_lock l = {.type = 1, .pid = 2, .start = 3, .len = 4};
 	const struct mfs_statfs f = {.bsize = 1, .flag = 10};
-	const struct mfs_hello h = {.version_max = 7,
-				    .session = "0123456789abcde",
-				    .resumed = 1,
-				    .era = 15,
-				    .home = 16};
+	const struct mfs_hello h = {
+		.delegates = 1, .session = "0123456789abcde", .resumed = 1, .era = 15, .home = 16};
 	uint8_t buf[1024];
 	struct packer out = packer_on(buf, sizeof(buf));
 	struct unpacker in = {.data = buf};
