@@ -384,6 +384,7 @@ attached_starts_first() {
 	fails is_drained n1
 	alice touch first
 	job_wait attached 20
+	lab sh n1 rm -r "$job_base/work/across"
 }
 
 # ---------------------------------------------------------------- removal
