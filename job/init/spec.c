@@ -6,11 +6,7 @@
 
 #include "job/init/init.h"
 
-/*
- * The guest passes the specification to the mosix-init of the job's home, which may be older or
- * newer. A newer format is therefore used only if the job needs it, which only such a home asks
- * for.
- */
+/* The guest uses the lowest version that has all that the job needs. */
 #define SPEC_VERSION 2u
 #define SPEC_VERSION_STAYS 3u
 #define SPEC_VERSION_INHERITS 4u
@@ -122,9 +118,7 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 	pack_string(p, s->program);
 	pack_strings(p, s->argv);
 	pack_strings(p, s->envp);
-	/*
-	 * The output file is optional and last, so an older mosix-init can read a spec without it.
-	 */
+	/* The output file is optional and last. */
 	if (s->output)
 		pack_string(p, s->output);
 	if (s->output && s->keeps_output)
