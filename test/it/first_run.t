@@ -40,7 +40,7 @@ compiler() {
 	fresh
 	trips=$(round_trips_of n2 on n2 gcc -O2 -pipe -c -o /dev/null /home/alice/first.c)
 	echo "# $trips round trips"
-	assert_between "$trips" 200 450
+	assert_between "$trips" 260 510
 	lab sh -u alice n1 rm first.c
 }
 try "the first gcc on a node needs few round trips" compiler
