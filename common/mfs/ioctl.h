@@ -137,6 +137,5 @@ struct mfs_gather {
 
 #define MFS_PRIMER "primer" /* an empty file at the top of the sealed mount */
 
-/* Guests up to 0.6.0 send request 0x53 to that file, and ignore the error. */
 
 #endif

@@ -90,7 +90,7 @@ static void send_begin(struct move *mv, uint32_t node)
 	m.token.len = sizeof(mv->token);
 	m.key.data = mv->key;
 	m.key.len = sizeof(mv->key);
-	m.has_takes_pages = m.takes_pages = is_live(mv);
+	m.has_is_live = m.is_live = is_live(mv);
 	m.has_forwards_ports = true;
 	m.forwards_ports = forwarded_ports_can_follow(mv->job, m.destination);
 	FAIL_POINT("daemon/move/begin");

@@ -122,7 +122,7 @@ static void take_move_target(const Mosix__MoveBegin *m)
 	source.to = (struct target){
 		.port = (uint16_t)m->port,
 		.node = m->destination,
-		.is_live = m->takes_pages,
+		.is_live = m->is_live,
 		.may_stash = true,
 		.urgent = m->urgent,
 		.unless_listening = m->unless_listening,
