@@ -1,6 +1,7 @@
 #!/bin/bash
 # Checks that programs with unequal numbers of the protocol refuse each other (common/protocol.h).
 # everyday: a node of another protocol is refused and named, and its jobs are not given up; commands; guests
+# shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 lab_need 3
