@@ -122,8 +122,7 @@ Jobs run in _mosixd.service_ instead, without these advantages:
   *AllowedCPUs=*, or have given that service a weight, so that this covers the jobs;
 - if _mosix-jobs.service_ does not run. Stop it and then mask it if other settings of
   _mosixd.service_, such as *IPAddressDeny=*, are to cover the jobs. Keep that order, because
-  systemd kills all processes of a masked unit when it stops;
-- after an upgrade from a release before 0.8.0.
+  systemd kills all processes of a masked unit when it stops.
 
 A node changes between the two places at the start of a job, when it has no other job. Drain it to
 bring that about.
