@@ -97,8 +97,6 @@ static int send_list(int dir, const struct witness_request *m, const struct pack
 
 		memcpy(part.data, files->data + at, part.len);
 		r = ask(dir, &part);
-		if (r == -EINVAL && !at)
-			return 0; /* an older witness */
 	}
 	return r;
 }

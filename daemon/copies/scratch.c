@@ -78,7 +78,6 @@ int scratch_assign(struct copy *c, char ret[SCRATCH_PATH_MAX], struct err *e)
 void scratch_sweep(struct mosixd *d)
 {
 	_cleanup_dir_ DIR *dir = NULL;
-	bool is_marked = true;
 	uint64_t job;
 	uint32_t gen;
 	int marks;
@@ -87,14 +86,16 @@ void scratch_sweep(struct mosixd *d)
 	marks = fd_opendir(AT_FDCWD, SCRATCH_MARKS, &dir) < 0 ? -1 : dirfd(dir);
 	if (marks < 0)
 		return;
-	for (const struct dirent *e; (e = readdir(dir));)
-		if (copy_parse_title(e->d_name, &job, &gen) && !copies_find(d, job, gen))
+	for (const struct dirent *e; (e = readdir(dir));) {
+		struct copy *c;
+
+		if (!copy_parse_title(e->d_name, &job, &gen))
+			continue;
+		c = copies_find(d, job, gen);
+		if (c)
+			c->has_scratch = true;
+		else
 			(void)unlinkat(marks, e->d_name, 0);
-	/* A folder that 0.9.0 has made has the name of its copy, and no mark. */
-	for (struct copy *c = copies_first(d); c; c = c->hh.next) {
-		c->has_scratch = true;
-		is_marked &= symlinkat(copy_title(c), marks, copy_title(c)) == 0 || errno == EEXIST;
 	}
-	if (is_marked)
-		start_remover(d);
+	start_remover(d);
 }

@@ -78,7 +78,7 @@ int copies_on_settings(struct mosixd *d, uint32_t from, Mosix__GuestSettings *m)
 	take_settings(&c->settings, m);
 	if (m->need)
 		c->need = need_from_wire(m->need);
-	else if (!c->need.memory_mib) /* an older daemon has not recorded it */
+	else if (!c->need.memory_mib)
 		c->need.memory_mib = mib(m->memory_hint);
 	copy_home_is_back(c);
 	if (c->settings.frozen || frozen)

@@ -133,7 +133,7 @@ static int adopt_pair(struct mfs_mount_state *k, const struct process *p, int wh
 
 int mfs_mount_state_adopt(struct mfs_mount_state *k, const struct process *p)
 {
-	/* A process that an older daemon has started lacks the sealed mount. */
+	/* The process may lack the sealed mount. */
 	(void)adopt_pair(k, p, MOUNT_FD_SEALED, 0);
 	return adopt_pair(k, p, MOUNT_FD_FUSE, S_IFREG);
 }

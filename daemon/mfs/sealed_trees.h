@@ -12,7 +12,7 @@
 
 struct mosixd;
 
-/* Keeps a copy of @m. That is NULL if mosix-mfsd is too old to make a survey. */
+/* Keeps a copy of @m. That is NULL if there is no survey. */
 void sealed_trees_take_survey(struct mosixd *d, const Mosix__TreeSurvey *m);
 /* Returns the trees that were sealed for the user of @spec in the last report. */
 uint32_t sealed_trees_of(const struct mosixd *d, const Mosix__JobSpec *spec);

@@ -78,7 +78,7 @@ int scratch_folder_create(const char *path, uid_t uid, gid_t gid, struct err *e)
 	if (r == 0)
 		r = mkdir_p(SCRATCH_GONE, 0700); /* the job may leave no room for it */
 	if (r == 0)
-		r = mkdir_p(path, 0700); /* a mosixd that awaits its upgrade has made it */
+		r = mkdir_p(path, 0700);
 	if (r == 0 && chown(path, uid, gid) < 0)
 		r = -errno;
 	if (r < 0)

@@ -296,7 +296,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
 		(void)job_write_record(j);
 		save_notice_restored(j);
-		if (m->pid) /* otherwise an older guest has had to kill the copy */
+		if (m->pid)
 			former_job_note_running(j);
 		JOB_STEP(j, CONTACT);
 	}

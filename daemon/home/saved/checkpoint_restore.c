@@ -188,7 +188,7 @@ static int take_family(Mosix__JobSpec *s, Mosix__CheckpointHead *head, struct er
 static bool is_unfiltered(const Mosix__JobSpec *saved)
 {
 	if (TEST_NUMBER("restore/forgets-home", 0))
-		return false; /* as an older mosixd */
+		return false; /* as in a checkpoint that lacks the field */
 	return saved->has_unfiltered ? saved->unfiltered : job_spec_never_moves(saved);
 }
 
