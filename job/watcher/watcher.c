@@ -146,7 +146,8 @@ static bool joins_crowd(const struct watcher *w, const struct start *s, uint64_t
 	       program_crowd_is_worth_joining(&crowd, advice, is_stage(s));
 }
 
-static bool is_worth_sending(const struct watcher *w, const struct start *s, bool is_known)
+static bool is_worth_sending(const struct watcher *w, const struct start *s, enum program_kind kind,
+			     bool is_worker)
 {
 	const enum program_advice advice = program_history_ask(w->history, s->key);
 
@@ -156,8 +157,10 @@ static bool is_worth_sending(const struct watcher *w, const struct start *s, boo
 		return false;
 	if (advice == PROGRAM_HEAVY || runs_has_heavy(w->runs, s->key))
 		return true;
+	if (kind == PROGRAM_KNOWN && program_history_is_short(w->history, s->key))
+		return true;
 	return advice == PROGRAM_UNKNOWN &&
-	       (is_known || joins_crowd(w, s, s->key) || joins_crowd(w, s, s->kin));
+	       (is_worker || joins_crowd(w, s, s->key) || joins_crowd(w, s, s->kin));
 }
 
 /*
@@ -204,7 +207,7 @@ static bool send_if_worth_it(struct watcher *w, pid_t pid, bool is_script)
 	}
 	/* Inline code that the user has named leaves as any program does. */
 	d.is_worker &= !named || s.key;
-	if (named || is_worth_sending(w, &s, kind == PROGRAM_KNOWN || d.is_worker)) {
+	if (named || is_worth_sending(w, &s, kind, d.is_worker)) {
 		d.rivals = runs_count_rivals(w->runs);
 		return !likeness_obstacle(pid, w->init, w->spec) &&
 		       !host_ties_of_program(pid, w->spec, w->stdio) && divert_to_deputy(pid, &d);

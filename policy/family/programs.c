@@ -285,6 +285,14 @@ enum program_advice program_history_ask(const struct program_history *h, uint64_
 	return r.gain_ms < TINY_MS && r.runs >= TINY_RUNS ? PROGRAM_TINY : PROGRAM_LIGHT;
 }
 
+bool program_history_is_short(const struct program_history *h, uint64_t key)
+{
+	const struct program_record *set = h->sets[key % PROGRAM_HISTORY_SETS];
+	const struct program_record r = set[find_way(set, key)];
+
+	return r.key != key || r.runs < MEAN_RUNS;
+}
+
 bool program_crowd_is_worth_joining(const struct program_crowd *c, enum program_advice of_kin,
 				    bool is_stage)
 {

@@ -121,6 +121,8 @@ enum program_advice {
 
 void program_history_note(struct program_history *h, uint64_t key, const struct program_run *run);
 enum program_advice program_history_ask(const struct program_history *h, uint64_t key);
+/* True while the runs are so few that all may have been a makefile's probes of its compiler. */
+bool program_history_is_short(const struct program_history *h, uint64_t key);
 
 #define PROGRAM_CROWD 2
 

@@ -156,13 +156,14 @@ nodes() {
 		#!/bin/sh
 		grep -q " / fuse" /proc/mounts && echo away
 	SH
-	assert_eq "$(on_n1 mosix-make --nodes n3 -v -f - <<<'all: ; @own/gcc' 2>"$test_tmp/err")" away
+	lab sh n1 sh -c 'rm -f /run/mosix/history/*'
+	assert_eq "$(on_n1 mosix-make --nodes n3 -v -f - <<<'all: ; @own/gcc probe >/dev/null; own/gcc' 2>"$test_tmp/err")" away
 	assert_match "$(cat "$test_tmp/err")" 'n3'
 	assert_status 125 on_n1 mosix-make --nodes frob
 	assert_status 125 on_n1 env MOSIX_CONTROL=/run/nothing mosix-make --nodes n3
 	assert_status 125 on_n1 mosix-make --local
 }
-try "--nodes chooses the nodes of the compilers" nodes
+try "--nodes chooses the nodes of the compilers, which also leave after a short probe" nodes
 
 # Exactly as many lines as -j allows run at once, across two levels of make. Each line waits until three have begun.
 slots() {
