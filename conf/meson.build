@@ -28,7 +28,7 @@ configure_file(
   install: true,
   install_dir: get_option('prefix') / get_option('sysconfdir') / 'pam.d',
 )
-install_data('mosix-upgrade', install_dir: libexecdir, install_mode: 'rwxr-xr-x')
+install_data('mosix-upgrade', 'mosix-line', install_dir: libexecdir, install_mode: 'rwxr-xr-x')
 # The next package compares its own number with this one (debian/mosix.preinst).
 custom_target('protocol',
   input: '../common/protocol.h',
