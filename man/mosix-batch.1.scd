@@ -26,8 +26,8 @@ Each line runs with */bin/sh -c* in the current directory, and reads _/dev/null_
 After *^C*, no more lines start, and the running ones finish. A second *^C* or a SIGTERM sends them
 SIGTERM, and SIGKILL 5 seconds later. Jobs outlive *mosix-batch* only with *--detach*.
 
-Inside a job that itself came from the queue, the lines start at once unless you give *--queue*.
-They could otherwise wait for the CPUs that this job holds.
+Inside a job that itself came from the queue, the lines start at once unless you give *--queue*, or an
+option that implies it, such as *--cpus*. They could otherwise wait for the CPUs that this job holds.
 
 ## Scripts are refused
 

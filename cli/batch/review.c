@@ -79,7 +79,8 @@ struct outline {
 	bool prepares, works; /* a command changes the shell; another one runs after that */
 	bool sources;         /* the last command is "." or the like, which may do work too */
 	bool looks_back;      /* the first one is wait, or uses $? */
-	bool has_cd, redirects_both;
+	bool goes_on;         /* it ends with a backslash that is a word of its own */
+	bool has_cd, has_loop, redirects_both;
 	const char *lookalike;
 	char program[WORD_SIZE], output[WORD_SIZE]; /* of the first command, if they are plain */
 	char sets[WORD_SIZE];                       /* names of variables, each before a space */
@@ -213,7 +214,8 @@ static void note_command(struct outline *o, const struct command *c)
 	o->sources = sources(c);
 	o->has_cd |= word_list_has(WORDS("cd", "pushd"), c->name);
 	if (!prepares(c)) {
-		o->works |= o->prepares;
+		/* In a loop, what stands before may run afterwards. */
+		o->works |= o->prepares || o->has_loop;
 		return;
 	}
 	o->prepares = true;
@@ -245,7 +247,9 @@ static void read_outline(const char *text, struct outline *o)
 		op += strspn(word, "0123456789");
 		o->lookalike = o->lookalike ? o->lookalike : find_lookalike(word);
 		o->looks_back |= is_first && *word != '(' && !strchr(word, '\'') &&
-				 strstr(word, "$?") && !strstr(word, "$$?");
+				 strstr(word, "$?") && !strstr(word, "$$?") &&
+				 !strstr(word, "\\$?") && !strstr(word, "$(");
+		o->goes_on |= !strcmp(word, "\\");
 		if (!*op || !strchr(OPERATOR_CHARS, *op)) {
 			const bool is_function = defines_function(word, &c);
 
@@ -253,8 +257,8 @@ static void read_outline(const char *text, struct outline *o)
 			is_aside |= is_function;
 			if (is_aside)
 				braces += !strcmp(word, "{") - !strcmp(word, "}");
-			/* In a loop, what stands before may run afterwards. */
-			o->works |= !strcmp(word, "while") || !strcmp(word, "until");
+			o->has_loop |=
+				!*c.name && word_list_has(WORDS("while", "until", "for"), word);
 			if (!is_function)
 				add_word(&c, word);
 		} else if (strpbrk(op, "<>")) {
@@ -271,7 +275,8 @@ static void read_outline(const char *text, struct outline *o)
 			o->looks_back |= is_first && !strcmp(c.name, "wait");
 			if (!is_aside)
 				note_command(o, &c);
-			is_aside = !strcmp(op, "||") || (is_aside && (*op != ';' || braces > 0));
+			is_aside =
+				!strcmp(op, "||") || (is_aside && (!strcmp(op, "|") || braces > 0));
 			is_first = false;
 			c = (struct command){0};
 		}
@@ -335,7 +340,7 @@ static const struct batch_line *find_tie(const struct batch *b, size_t complete,
 
 		read_outline(text, &line);
 		removes = word_list_has(WORDS("rm", "mv"), basename(line.program));
-		if (i == complete)
+		if (i == complete || line.goes_on)
 			why = "is not a complete command for /bin/sh";
 		else if (i + 1 < b->count && line.prepares && !line.works && !sources_work)
 			why = "only prepares the shell for later lines";

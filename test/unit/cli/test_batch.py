@@ -184,6 +184,7 @@ def dependent_lines():
         function f { ./run; } ¦ f() ¦ for a in 1 2 ¦ for a in 1 2; do ¦ while true; do ./run ¦ if true; then
         case $a in ¦ case $a in a) ./run;; ¦ { ¦ (./run ¦ echo $(date ¦ echo ${a ¦ echo 'a ¦ echo "a ¦ echo `a
         cat <<END ¦ python3 - <<-'END' >log ¦ ./run \ ¦ ./run | ¦ ./run && ¦ ./run || # else ¦ wait ¦ echo $?
+        while read l; do export "$l"; done <.env ¦ cd a; \ ¦ ./run & \
         #SBATCH --mem=1G ¦ #PBS -l ncpus=2 ¦ #$ -cwd ¦ #BSUB -n 2"""
     with Daemon() as d:
         for line in re.split(r" ¦ |\n +", lines):
@@ -218,7 +219,8 @@ def independent_lines():
         if a; then b; elif c; then d; else e; fi ¦ while read a; do ./run $a; done <f ¦ { ./a; ./b; } >log
         case $a in (if|a) ./a;; for) ./b;; esac ¦ echo $(case a in a) echo ')';; esac) ¦ echo $((1 << 2)) $# ${#a}
         echo "it's" 'a "b' \' a#'b' # it's \ ¦ echo "${a:-it's}" "$(echo ")")" ¦ echo \\ ¦ echo '<<' \|
-        until ./run $n; do n=$((n + 1)); done
+        until ./run $n; do n=$((n + 1)); done ¦ for i in 1 2; do ./run $i; n=$((n + 1)); done
+        bash -c "./run; echo \$? >rc" ¦ echo "$(./run; echo $?)" >f ¦ . ./env || true && ./run
         find . -exec rm {} \; ¦ echo cd if { ¦ ./cd a ¦ dd if=a of=b ¦ >marker ¦ eval ./run
         echo `echo \`date\`` ¦ awk '{ print $1 }' a | sort ¦ # cd a ¦ ##SBATCH -c 2 ¦ #$HOME is full ¦ echo $$?"""
     with Daemon() as d:
