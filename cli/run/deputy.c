@@ -268,6 +268,8 @@ static void on_orphans(struct deputy *d, int status)
 	if (!child_job_hand_over(d->child_job))
 		return;
 	give_back_inputs(d);
+	if (!status && (outputs_error(d->outputs) || inputs_have_failed(d->inputs)))
+		status = W_EXITCODE(RUN_EXIT_FAILED, 0);
 	_exit(deputy_end(&(struct deputy_end){WEXITSTATUS(status),
 					      WIFSIGNALED(status) ? WTERMSIG(status) : 0}));
 }

@@ -130,6 +130,14 @@ background() {
 }
 try "a recipe's background process outlives the recipe and make, and nobody waits for it" background
 
+output_lost() {
+	lab push n1 - /home/alice/lost.mk <<-'MK'
+		all: ; @(until [ -e over ]; do sleep 0.05; done) >/dev/null 2>&1 & echo result
+	MK
+	assert_eq "$(on_n1 sh -c 'mosix-make -f lost.mk >/dev/full 2>/dev/null; echo $?; touch over')" 125
+}
+try "... but output that could not be written still fails the build" output_lost
+
 sanitized() {
 	lab push n1 - /home/alice/sanitized.mk <<-'MK'
 		all: checked; @./checked && $(MAKE) -s -f sanitized.mk checked
