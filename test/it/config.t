@@ -182,6 +182,7 @@ retired_settings() {
 	assert_match "$(lab sh n4 mosixctl config check 2>&1)" "$warning"
 	lab sh n4 systemctl restart mosixd
 	wait_for 20 lab sh n4 journalctl -u mosixd --grep "$warning"
+	lab sh n4 systemctl stop mosixd
 }
 try "retired settings draw a warning, and the daemon starts" retired_settings
 
