@@ -68,10 +68,7 @@ struct checkpoint_file {
 	uint8_t *buffers[2]; /* work space for a record's body */
 };
 
-#define CHECKPOINT_FILE_NULL \
-	{                    \
-		.fd = -1     \
-	}
+#define CHECKPOINT_FILE_NULL {.fd = -1}
 
 struct checkpoint_keys checkpoint_keys_of_order(const Mosix__CheckpointRequest *order);
 /* True if the checkpoint of @order may depend on @f, because the same nodes can read both. */

@@ -77,11 +77,11 @@ void engine_enter(struct engine *en, enum engine_phase phase)
 static void exec_worker(const char *path, enum engine_role role, int fd, const char *cgroup)
 {
 	char text[16];
-	char *argv[] = {(char *)(uintptr_t)PROGRAM, (char *)(uintptr_t) "source", text,
+	char *argv[] = {(char *)(uintptr_t)PROGRAM, (char *)(uintptr_t)"source", text,
 			(char *)(uintptr_t)cgroup, NULL};
 
 	if (role == ENGINE_DESTINATION)
-		argv[1] = (char *)(uintptr_t) "destination";
+		argv[1] = (char *)(uintptr_t)"destination";
 	else
 		argv[3] = NULL;
 	snprintf(text, sizeof(text), "%d", fd);

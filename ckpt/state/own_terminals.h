@@ -22,7 +22,7 @@ struct own_terminals {
 		dev_t device;
 		const Worker__Terminal *contents; /* of a master, or NULL */
 		int master; /* our copy if there are contents, because its holder may die */
-	} * list;
+	} *list;
 	size_t count, room;
 	Worker__Terminal **contents;
 	size_t n_contents;

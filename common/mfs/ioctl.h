@@ -137,5 +137,4 @@ struct mfs_gather {
 
 #define MFS_PRIMER "primer" /* an empty file at the top of the sealed mount */
 
-
 #endif

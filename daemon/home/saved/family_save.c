@@ -50,7 +50,7 @@ static struct save {
 	struct member root, children[CHILDREN_MAX];
 	size_t count;
 	struct save *next;
-} * saves;
+} *saves;
 
 static struct save *find_save(uint64_t root)
 {

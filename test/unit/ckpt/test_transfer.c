@@ -366,7 +366,7 @@ static void a_cut(struct pair *p)
 
 static void test_hostile(void **state)
 {
-	static void (*const bad[])(struct pair * p) = {
+	static void (*const bad[])(struct pair *p) = {
 		second_state, second_extra,        same_name,      bad_name,
 		nul_name,     skipped_id,          data_after_end, data_of_none,
 		end_of_none,  done_with_open_file, after_done,     an_answer};
