@@ -103,10 +103,10 @@ int client_check_release(struct err *e)
 		m = msg_unpack(&mosix__reply__descriptor, f.body, f.len);
 	if (!m || m->error || !m->version)
 		return 0;
-	return err_set(e, -EPROTO,
-		       "this command is of MOSIX " MOSIX_VERSION
-		       ", which cannot work with the running mosixd %.31s; " PROTOCOL_REMEDY,
-		       m->version);
+	return err_set(
+		e, -EPROTO,
+		"this command is of MOSIX %s, which cannot work with the running mosixd %.31s; %s",
+		MOSIX_VERSION, m->version, PROTOCOL_REMEDY);
 }
 
 static int connection_lost_error(int r, struct err *e)

@@ -50,9 +50,9 @@ int copies_check_protocol(struct err *e)
 	if (!job)
 		return 0;
 	return err_set(e, -EPROTO,
-		       "Job %s runs here under another release, and MOSIX " MOSIX_VERSION
-		       " would lose it; install that release again, then " PROTOCOL_REMEDY,
-		       jobid_str(job).s);
+		       "Job %s runs here under another release, and MOSIX %s would lose it; "
+		       "install that release again, then %s",
+		       jobid_str(job).s, MOSIX_VERSION, PROTOCOL_REMEDY);
 }
 
 static void recover_record(void *arg, void *message)

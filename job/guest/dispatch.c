@@ -31,9 +31,9 @@ static void on_assign(struct guest *g, void *m)
 	const Mosix__GuestAssign *a = m;
 
 	if (a->protocol != MOSIX_PROTOCOL) {
-		log_err("mosix-guest " MOSIX_VERSION
-			" cannot work with the running mosixd, which is of "
-			"another release; " PROTOCOL_REMEDY);
+		log_err("mosix-guest %s cannot work with the running mosixd, which is of another "
+			"release; %s",
+			MOSIX_VERSION, PROTOCOL_REMEDY);
 		daemon_quit(g->daemon);
 		return;
 	}

@@ -10,12 +10,12 @@
 #include "mfsfuse/client/inodes/inodes.h"
 
 enum file_role {
-	FILE_OF_KERNEL,
+	FILE_OF_KERNEL = 0,
 	/* The kernel knows none of the others (sealed/implied_files.h). */
-	FILE_READER,      /* stands for all programs that have the inode open */
-	FILE_WRITER,      /* serves a burst of writes */
-	FILE_DESCRIPTION, /* holds the locks of one open file description */
-	FILE_LISTER = 6,  /* see sealed/listers.h; the saved state has these numbers */
+	FILE_READER = 1,      /* stands for all programs that have the inode open */
+	FILE_WRITER = 2,      /* serves a burst of writes */
+	FILE_DESCRIPTION = 3, /* holds the locks of one open file description */
+	FILE_LISTER = 6,      /* see sealed/listers.h; the saved state has these numbers */
 };
 
 struct file {
