@@ -75,9 +75,9 @@ children() {
 	alice 'cp /bin/sh far'
 	assert_eq "$(alice "$low mosix-run --spread --on n2 --send far sh -c \
 		'show; ./far -c \"show; grep -c \\\" / fuse\\\" /proc/mounts\"; :' 2>&1 </dev/null")" \
-		"SCHED_IDLE 0 idle $last"$'\n'"SCHED_IDLE 0 idle $all"$'\n1'
+		"SCHED_IDLE 0 idle $last"$'\n'"SCHED_IDLE 0 idle $last"$'\n1'
 }
-try "a child of such a job still leaves, with the same policy and class" children
+try "a child of such a job still leaves, and sees the same policy, class and CPUs" children
 
 workers() {
 	alice 'cat >worker.sh' <<-'SH'
@@ -85,7 +85,7 @@ workers() {
 		show
 	SH
 	assert_eq "$(alice "chrt -b 0 ionice -c 3 taskset -c $last timeout 120 mosix-run --spread --on n2 bash worker.sh 2>&1 </dev/null")" \
-		"SCHED_BATCH 0 idle $all"$'\n'"SCHED_BATCH 0 idle $last"
+		"SCHED_BATCH 0 idle $last"$'\n'"SCHED_BATCH 0 idle $last"
 }
 try "so does a running worker" workers
 
