@@ -203,7 +203,7 @@ class Guest:
         def fd3():
             os.dup2(b.fileno(), 3, inheritable=True)
         self.process = subprocess.Popen([GUEST], preexec_fn=fd3, close_fds=False,
-                                        stdin=subprocess.DEVNULL, stderr=debug_log)
+                                        stdin=subprocess.DEVNULL, stderr=debug_log, start_new_session=True)
         b.close()
         self.chan = Chan(a)
         self.send(pb.MSG_GUEST_ASSIGN,
@@ -257,9 +257,12 @@ class World:
 
     def close(self):
         for g in self.guests:
-            if g.process.poll() is None:
-                g.process.kill()
-                g.process.wait()
+            # The standby of a killed guest would dial the next test's daemon.
+            try:
+                os.killpg(g.process.pid, signal.SIGKILL)
+            except ProcessLookupError:
+                pass
+            g.process.wait()
         for d, _, _ in list(os.walk(self.base, topdown=False)):
             try:
                 open(d + "/cgroup.kill", "w").write("1")
