@@ -44,8 +44,7 @@ position in each open file. It tells you what it does to your other files, and n
 detached job, these lines go to the job's output and to *mosixctl explain*.
 
 A job that was saved at home is restored there, unless you ask for other nodes or for the queue. Use *--node* if
-home lacks the memory. The node's CPU needs all features of those on which the job has run; see "What the
-destination needs" in *mosix*(7).
+home lacks the memory. The node's CPU needs all features of those on which the job has run; see DIFFERENT CPUS in *mosix*(7).
 
 A job that had a terminal needs one again. If the job read from pipes, supply the same input from the
 beginning; the restore skips what the job has already read. A file on standard input goes on where it

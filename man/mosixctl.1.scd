@@ -10,8 +10,7 @@ mosixctl - inspect and control the jobs and nodes of a MOSIX cluster
 
 # DESCRIPTION
 
-*mosixctl* asks the daemon of this node (*mosixd*(8)), which contacts other nodes as needed. Users
-see and control their own jobs, and root all jobs.
+Users see and control their own jobs, and root all jobs.
 
 ```
 mosixctl ps                 # my jobs
@@ -22,13 +21,12 @@ mosixctl nodes              # the load of the cluster
 mosixctl drain n3 && ssh n3 reboot
 ```
 
-_JOB_ is a job's number, such as *1.17*, and works on any node. *1.17_5* is the task with index 5
-of that array. _PID_ is a process on this node: the job's *mosix-run*(1) or, if the job runs here, any of its
-processes. _NODE_ is a number, name or address.
+_JOB_ is a job's number, such as *1.17*, and works on any node. *1.17_5* is task 5 of that array. The process ID
+of the job's *mosix-run*(1), or of any of its processes on this node, works too, except for *moves*.
+_NODE_ is a number, name or address.
 
-Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. They then act on
-your jobs of this home that match all these options when the command begins. If none matches, they
-fail; *wait* has its own rules. The same options filter the list of *ps*.
+Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. These choose among the jobs
+whose home is this node. They also filter the list of *ps*.
 
 # COMMANDS
 
@@ -41,57 +39,36 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 	Show this node's daemon, kernel, load, memory and number of jobs.
 
 *nodes* [*-jlA*] [*--history*] [*-w* [_SECONDS_]]
-	List the nodes of the cluster. An asterisk marks this node.
+	List the nodes. An asterisk marks this one. If the CPUs differ, a second list says between which
+	kinds jobs can move.
 
-	STATE is alive, suspect (it does not answer), dead, left (in an orderly way), unknown (never
-	heard from) or unlinked (alive, but without a connection to this node). A load of 1.00 means
-	one busy process on each CPU of a standard machine. SPEED is that of each CPU, where 1 is
-	the standard. CPUS and MEMORY are what the node may use, and AGE is the age of these
-	figures.
+	STATE is alive, suspect (it does not answer), dead, left, unknown (never heard from) or unlinked
+	(alive, but not connected to this node). A LOAD of 1.00 means one busy process on each CPU of
+	SPEED 1. CPUS and MEMORY are what the node may use, GPUS counts its free cards, and AGE is the age
+	of these figures. NOTES says why a node takes no jobs.
 
-	VERSION is the last known version of the node's running *mosixd*, or "-". Without a link to
-	the node, it lags a few seconds behind an upgrade. The
-	column appears on a terminal or with *-l*; otherwise NOTES names each version that differs
-	from this node's.
-
-	GPUS says how many cards are free. NOTES lists the node's restrictions, such as "draining" or "full"
-	(it has its maximum number of guests), and says why it is not linked or takes no jobs.
-
-	If the CPUs differ, a list of their kinds follows, and says between which of them jobs can move. Scripts
-	get that list and the column GPUS only with *-l*. On a narrow terminal, *nodes*, *ps* and *top* omit the
-	less important columns.
+	Scripts get VERSION, GPUS and the second list only with *-l*.
 
 *usage* [*-j*] [*--by* _KEYS_] [*--since* _TIME_] [*--until* _TIME_]
-	Sum the number, CPU time and memory time of your ended jobs in the whole cluster; root sees
-	all users. Memory time is a job's size times its duration: 2 GiB for three hours are
-	6 GiB h. GPU sums the time for each card. If a home does not answer, *usage* names it
-	and exits with status 1.
+	Sum the number, CPU time, GPU time and memory time of your ended jobs in the whole cluster. A job
+	that has 2 GiB for three hours uses 6 GiB h.
 
 	A job counts in the hour in which it ends, in the time zone of its home. A family is one job, and so
-	are all tries of a job. A lost job counts up to its last report. Each node gets what was used there; the
-	node *-* stands for none or an unknown one.
-
-	A home keeps about 50,000 sums. Beyond that, it joins old hours into days, months, and at last the
-	period *earlier*.
+	are all tries of a job. A lost job counts up to its last report. Beyond 50,000 sums, a home joins old
+	hours into days, months, and at last the period *earlier*.
 
 *usage* [*-j*] *--now*
-	Show how many jobs, CPUs, GPUs and memory each user holds on each node. Everybody sees all users. A job of
-	the queue holds the CPUs that it has asked for, and any other job those that it keeps busy. A job
+	Show how many jobs, CPUs, GPUs and memory each user holds on each node. Everybody sees all users. A job
 	holds the memory that it has declared or that it uses, whichever is more.
 
 *nproc* [*-j*]
 	Print how many tasks at a time keep the cluster busy, for *make -j* or *xargs -P* under
-	*mosix-run --spread*. That is two for each usable CPU, and at most 1024. Nodes that are down,
-	draining or closed to guests from here do not count. If the daemon does not answer, *nproc* fails but
-	still prints 1, because *make -j* without a number has no limit.
+	*mosix-run --spread*. That is two for each usable CPU, and at most 1024. Without a daemon, *nproc* fails
+	but still prints 1.
 
-*ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_] [_PID_|_JOB_...]
-	List the jobs whose home is this node and the jobs that run on it. Only their home lists
-	waiting and parked jobs. With arguments, list only those jobs, and fail if one is missing.
-
-	An array, a job with *--nodes* or a family (*mosix-spread*(7)) is one row that sums its members;
-	*--tree* lists them. Other nodes than its home list a family's children as separate jobs. *-o* selects
-	from these fields:
+*ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_] [_JOB_...]
+	List the jobs whose home is this node, and those that run on it. An array, a job with *--nodes* or
+	a family (*mosix-spread*(7)) is one row that sums its members. These are the fields:
 
 |[ *job*, *name*, *user*, *command*, *state*
 :< number, name, owner, command line, state
@@ -100,138 +77,98 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 |  *home*, *start*, *node*
 :  home, node where the job started, node where it runs now
 |  *pcpu*, *pmem*, *rss*
-:  CPU use in percent of one CPU, memory in percent of the node's memory, size with swapped pages
+:  percent of one CPU, percent of the node's memory, size with swapped pages
 |  *demand*
-:  number of running or runnable tasks
+:  number of running or runnable threads
 |  *procs*, *cpu*, *elapsed*, *moves*
 :  number of processes, CPU time, time since the start, number of moves
 |  *net*, *netrate*
-:  bytes sent and received, in total and per second (see below)
+:  bytes sent and received, in total and per second; without *--net*, only TCP counts, and brief
+   connections may be missed
 |  *address*, *ports*
-:  IPv4 address of a job with its own network; its first four published ports
+:  address and first four published ports of a job with *--net*, at its home
 |  *weight*
-:  a replica's weight for new connections: 100 for a standard CPU of its own, 0 while it is not
-   ready
+:  a replica's weight for new connections; 100 means a standard CPU of its own
 |  *parent*, *children*
 :  a child job's parent; a parent job's number of living children
-|  *priority*, *cpus*, *after*
-:  these options of a job with *--queue*; *after* shows the first four jobs
-|  *gpus*, *index*
-:  the GPUs of such a job on each node; the index of a task
-|  *why*
-:  what it waits for, in one word: see _reason_ of *explain* under JSON
+|  *priority*, *cpus*, *gpus*, *after*, *declared*, *limit*
+:  these options of *mosix-run*; the last two are *--memory* and *--time-limit*
+|  *index*, *why*
+:  the index of a task; what a job waits for
 |  *submitted*, *tries*
-:  when such a job was queued; how often it has started
-|  *declared*, *limit*
-:  the job's *--memory* and *--time-limit*
+:  when the job was queued; how often it has started
 |  *saved*, *unsaved*
-:  with *--checkpoint-every*: when the job was last saved; why the last try has failed
-
-	Only the job's home knows *address*, *ports* and *weight*. The CPU time of ended children counts for
-	their parent. Inside a family, *ps* always lists its children, with the process IDs that they have there.
-
-	For a job with its own network, *net* and *netrate* count all packets. For other jobs they count only
-	TCP connections, and may miss those that last less than a second. They never include /mfs.
+:  when the job was last saved; why the last try has failed
 
 *top* [*-atA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
-	Show the jobs and fields of *ps* on a full screen, with the highest CPU use first, and
-	refresh every two seconds until you press *q*. *P* sorts by CPU, *M* by memory, *T* by time,
-	*D* by demand, *N* by node and *J* by job number. The arrow and page keys scroll, and *t*
-	lists or hides child jobs. *top* and *mon* count all waiting jobs, but list only the oldest
-	500.
+	Show a live list like that of *ps*. *P* sorts by CPU, *M* by memory, *T* by time, *D* by demand, *N* by
+	node and *J* by job number. *t* lists child jobs, and *q* quits. *top* and *mon* list only the oldest
+	500 waiting jobs, and may leave out jobs beyond the first 6,000.
 
 *mon* [*-A*] [*-d* _SECONDS_]
-	Show each node as a bar on a full screen, and refresh every second. The bars show load
-	(*l*), memory (*m*; the light part is free), capacity (*s*; CPUs times speed), guests with
-	the node's own jobs stacked above them (*g*), or utilisation (*u*). *t* shows a table
-	instead. Nodes that need attention are yellow. Dead nodes are red, and *d* hides them.
-	Drained nodes are marked *draining*.
-
-	The arrow keys, page keys, *Home* and *End* select a node, whose details appear below the
-	bars, and *D* drains or undrains it. *w* changes the width of the bars.
-
-	*Tab* or *j* switches to the list of jobs. There, *Enter* asks for a node and moves the
-	selected job to it, *b* brings the job home, *L* locks or unlocks it, *f* freezes or
-	continues it, and *K* kills it. *o* changes the sort order. *h* shows help, and *q* quits.
+	Show each node as a live bar. Nodes that need attention are yellow, and dead ones red. *Tab* switches
+	to the jobs, which you can move, lock, freeze and kill there. *h* lists all keys, and *q* quits.
 
 *web* [*-jq*] [*-p* _PORT_]
-	Print a secret address, and serve a live page of the cluster there (see *mosix-web*(7)).
+	Serve a live page of the cluster (*mosix-web*(7)).
 
 *moves* [*-ja*] [*--last* _N_] [_JOB_]
-	List the latest moves of your jobs in the whole cluster, or those of _JOB_. REASON is load,
-	memory, owner, drain, files or room for a move by balancing. Otherwise it is request, bring,
-	pull (the job needs its home), spread, park, resume, recover or unknown. A home keeps the
-	last 64 moves of each job. It keeps those of 2,000 ended jobs, until *mosixd* restarts.
+	List the latest moves of your jobs, or those of _JOB_. For a move by balancing, REASON is load,
+	memory, owner, drain, files or room. Otherwise it is request, bring, pull (the job needs its home),
+	spread, park, resume, recover or unknown. A home keeps the last 64 moves of each job, and forgets
+	ended jobs when *mosixd* restarts.
 
 ## Controlling jobs
 
-*migrate* [*-jq*] [*--mode* *live*|*stop*] [*--trace*] _PID_|_JOB_ _NODE_|*home*
-	Move a job, and print its downtime, the duration of the move and the amount of data sent. A
-	terminal also shows the progress. Ctrl-C cancels the move unless the job is already frozen;
-	other signals end only *mosixctl*. If the move fails, the job continues on its old node.
+*migrate* [*-jq*] [*--mode* *live*|*stop*] [*--trace*] _JOB_ _NODE_|*home*
+	Move a job. If the move fails, the job continues on its old node. Ctrl-C cancels the move unless
+	the job is already frozen.
 
-*checkpoint* [*-jq*] _PID_|_JOB_ _FILE_
-	Save a job to _FILE_ on its home, with the permissions of the job's user (see
-	*mosix-checkpoints*(7)). The job keeps running. An existing _FILE_ is replaced only if it is
-	a checkpoint. If _FILE_ is the job's *--checkpoint-file*, the checkpoint becomes part of
-	that series. The command waits while the job starts, moves or is being saved. Ctrl-C cancels
-	the checkpoint.
+*checkpoint* [*-jq*] _JOB_ _FILE_
+	Save a job to _FILE_ on its home (*mosix-checkpoints*(7)). The job keeps running. An existing _FILE_ is
+	replaced only if it is a checkpoint. Ctrl-C cancels the command.
 
 *checkpoint --verify* [*-jq*] [*--roll-back*] _FILE_
-	List what would prevent a restore of _FILE_ on this node now, and what a restore would do to
-	your files. The command changes nothing, and exits with 1 if there is an obstacle.
+	List what would prevent a restore of _FILE_ on this node, and what a restore would do to
+	your files. The exit status is 1 if there is an obstacle.
 
 *checkpoint --info* [*-j*] _FILE_
-	Show the job, the processes and the files that _FILE_ holds. If it is damaged or another
-	user's, the command may show only its unchecked header, and exits with status 1.
+	Show the job, the processes and the files that _FILE_ holds.
 
-*logs* [*-fj*] _PID_|_JOB_
-	Print the output file of a detached job, also for a week after its end, and on any node.
+*logs* [*-fj*] _JOB_
+	Print the output of a detached job, also for a week after its end.
 
-*wait* [*-jq*] _PID_|_JOB_...
+*wait* [*-jq*] _JOB_...
 	Wait for the jobs to end, even across a restart of *mosixd*. Exit with 0 if all have succeeded,
 	and otherwise with the status of the last one that has not. That is 128 plus the signal number
 	if a signal killed the job, 124 if it reached its time limit, 125 if it was lost or its result
-	is unknown, 127 if there is no such job, and 3 if no daemon runs on this node. A job's result
-	stays available for a week.
+	is unknown, and 127 if there is no such job. A result stays available for a week.
 
-	Without *--waiting*, *--name* also counts the jobs of that name that have ended in the last week. So an
-	old failure makes it fail: use a new name for each run. If no job has the name, the status is 127. The other options choose only jobs
-	that have not ended.
+	*--name* without *--waiting* also counts the jobs that have ended in that week, so use a new name
+	for each run. The other options choose only jobs that have not ended.
 
-	*wait* also prints the _notices_ of a detached job: the warnings that *mosix-run*(1) would have
-	printed. *explain* and *ps --ended* show them too. A job keeps its first eight and its last eight.
+	*wait* also prints the _notices_ of a detached job, which are the warnings that *mosix-run* would have
+	printed. A job keeps its first eight and its last eight.
 
-*kill* [*-*_SIGNAL_] _PID_|_JOB_...
-	Send a signal to the job's first process. _SIGNAL_ is a number or a name, and defaults to
-	TERM. KILL ends all processes of the job. A replica may finish its requests first (see
-	SERVERS in *mosix-run*(1)). A signal that would end a process ends a waiting job. Of
-	several jobs, the waiting ones get the signal first, so they do not start in the others' room.
+*kill* [*-*_SIGNAL_] _JOB_...
+	Send a signal, by default TERM, to the job's first process. KILL ends all processes. Either ends a
+	waiting job. If a parked job handles TERM, that signal waits until the job resumes.
 
-	PROCESSES in *mosix-run*(1) says what becomes of the other processes after TERM. If any
-	process of a parked job handles TERM, the signal waits until the job resumes.
+*explain* [*-j*] _JOB_
+	Say why a job is where it is: what prevents a move, what balancing would do, what the job waits for,
+	or how it has ended. The exit status is 1 if the job cannot move.
 
-*explain* [*-j*] _PID_|_JOB_
-	Report whether the job can move now and, if not, what prevents it; the exit status is then
-	1. Then show what balancing would do with the job, and what it has decided before.
-
-	For a waiting or parked job, report what it waits for and who is ahead of it. For a detached job that
-	has ended, report how, and exit with 1. For a family, count the processes that could not leave.
-
-*lock*, *unlock* [*-j*] _PID_|_JOB_...
+*lock*, *unlock* [*-j*] _JOB_...
 	Keep jobs on their node, even against *migrate*, or let them move again.
 
-*freeze*, *continue* [*-j*] _PID_|_JOB_...
-	Stop all processes of the jobs, which keep their memory, or resume them. A waiting job that
-	is frozen does not start.
+*freeze*, *continue* [*-j*] _JOB_...
+	Stop all processes of the jobs, or resume them. A waiting job that is frozen does not start.
 
-*park* [*-j*] _PID_|_JOB_...
-	Save the jobs to disk and free their memory. They stay parked until *continue* lets them go
-	on where there is room, or until *migrate* resumes them on a given node. Like a stopped process,
-	a parked job keeps its open files when they are renamed, replaced or removed.
+*park* [*-j*] _JOB_...
+	Save the jobs to disk and free their memory, until *continue* or *migrate* resumes them.
 
-*priority* [*-j*] _N_ _PID_|_JOB_...
-	Change the *--priority* of jobs from the queue (see *mosix-run*(1)).
+*priority* [*-j*] _N_ _JOB_...
+	Change the *--priority* of jobs from the queue.
 
 *bring* [*-jqaW*] [_NODE_]
 	Move your jobs whose home is _NODE_ back to that node.
@@ -239,16 +176,12 @@ fail; *wait* has its own rules. The same options filter the list of *ps*.
 ## Monitoring
 
 *mfs* [*-j*]
-	Show this node's mounts of the cluster file system, the share of operations that did not
-	wait for another node, the nodes whose files it uses, and those that use its files. STATE is
-	_up_, _down_, or _uncached_ while nothing is delegated. EARLY counts the writes that were
-	acknowledged before they reached the other node, and UNSENT shows how many of their bytes
-	are still in flight. DIRS and FILES count the current delegations. The figures are up to a
-	second old, and are reset when a file system process restarts.
+	Show whose files this node uses, and who uses its files. STATE is up, down or uncached. EARLY counts
+	the writes that returned before they reached the other node, and UNSENT their bytes in flight.
+	DIRS and FILES count what may be cached.
 
 *metrics* [*--openmetrics*]
-	Print this node's metrics in the Prometheus text format, ending with *# EOF*.
-	_doc/manual/metrics.md_ lists them.
+	Print this node's metrics for Prometheus; _doc/manual/metrics.md_ lists them.
 
 ## Setting up
 
@@ -256,174 +189,108 @@ Only root can use *init*, *join*, *leave*, *check* and *invite*.
 
 *init* [*-jq*] [*--address* _ADDRESS_]
 	Make this machine the first node of a new cluster. The command creates the key, starts
-	*mosixd*(8) and mounts /mfs. It also enables both at boot, /mfs through a line in
-	_/etc/fstab_. It keeps any existing key, map, seeds or fstab line, so you can run it again
-	after a failure.
+	*mosixd*(8), mounts /mfs, and enables both at boot. You can safely run it again.
 
 *join* [*-jq*] [*--address* _ADDRESS_] [*--token*] [_USER_@]_HOST_
-	Add this machine to the cluster that _HOST_ belongs to, and set it up as *init* does. The
-	command fetches the key over *ssh*(1), either as root or as a _USER_ who can run *sudo*(8)
-	on _HOST_ without a password. If the cluster has its own port, _grace_ or map, *join* copies
-	them to this machine. A machine that belongs to another cluster must *leave* it first.
+	Add this machine to the cluster of _HOST_, and set it up as *init* does. The command fetches the key,
+	port, _grace_ and map over *ssh*(1). _USER_ must be root, or able to run *sudo*(8) without a password.
 
 *leave* [*-jq*] [*--force*] [_NODE_]
-	Remove this machine from its cluster permanently. The command moves the jobs of other nodes
-	away, unmounts /mfs, stops and disables *mosixd*, and deletes the key. It renames the map to
-	_mosix.map.old_. In _mosixd.conf_, it disables _seeds_, and also the port and _grace_ if
-	*join* wrote them.
+	Remove this machine from its cluster for good. The command moves the guests away, unmounts /mfs,
+	disables *mosixd*, and deletes the key. Whoever was root here may have a copy of the key;
+	*mosixd*(8) says how to change it.
 
-	The command fails while jobs of this home run or wait, guests cannot leave, or files below /mfs are in
-	use. Guests can leave only while *mosixd* runs.
-
-	Whoever was root on this machine may have a copy of the key; *mosixd*(8) says how to change
-	it.
-
-	With _NODE_, make the cluster forget a node that is gone and cannot announce this itself.
-	You must also remove a departed node from every map that lists it (see *mosix.map*(5)). The
-	exit status is 1 if a map still lists the node.
+	With _NODE_, make the cluster forget a node that is gone. Also remove it from every *mosix.map*(5).
 
 *check* [*-jq*]
-	Report each problem in the cluster with its remedy, and exit with 1 if there is one; hints
-	do not count. The nodes must answer, reach each other by TCP and UDP in both directions, and
-	agree on keys, clocks, user IDs and cluster-wide settings. The command also checks
-	*criu*(8), which CPUs can exchange jobs, firewalls that block the networks of jobs,
-	SELinux and AppArmor, and processes that still run old code after an upgrade.
+	Report each problem in the cluster with its remedy, and exit with 1 if there is one. Hints do not count.
 
 *invite* [*-jq*] [_NAME_ [_ADDRESS_]]
-	Print a token that lets one machine *join* the cluster. The token works once, and expires
-	after an hour or when *mosixd* restarts. Keep it secret: whoever uses it first gets the key,
-	and with it root access to all nodes. _NAME_ and _ADDRESS_ identify the joining machine, if
-	you know them. If _seeds_ lists only this node, the command adds the current nodes and the
-	joining machine to its seeds.
-
-*invite* *--print-key* [_NAME_ [_ADDRESS_]]
-	Print the key, node addresses and a free node number as JSON, but not to a terminal. *join*
-	runs this over ssh.
+	Print a token that lets one machine *join* within an hour, unless *mosixd* restarts. Keep it secret:
+	whoever uses it first gets root access to all nodes. _NAME_ and _ADDRESS_ are those of that machine.
 
 *keygen* [*-f* _FILE_]
-	Create a cluster key in _/etc/mosix/cluster.key_ or in _FILE_, unless that file exists.
+	Create a cluster key in _/etc/mosix/cluster.key_, unless that file exists.
 
 *config check* [*-j*] [_FILE_]
-	Check _/etc/mosix/mosixd.conf_ or _FILE_, the map and the key that it names, and
-	_/etc/mosix/exports_. This works without a daemon.
+	Check _/etc/mosix/mosixd.conf_ or _FILE_, the map, the key and the exports. This works without a daemon.
 
 ## Nodes
 
 Only root can use these commands. _NODE_ defaults to this node. All but *expel* last beyond a
 restart of the daemon.
 
-*drain* [*-jqW*] [_NODE_]
-	Move all jobs off the node, including those started there, and accept no jobs until
-	*undrain*. The command waits until all jobs have left, and lists those that cannot go yet. An interrupt
-	ends only the wait.
-
-	The exit status is 1 if only _held_ jobs remain: those that are locked, are bound to the node, or have
-	failed to move three times. It is also 1 if switching the node off would end jobs whose *mosix-run* runs
-	there. The node's detached jobs and its queue would wait for it to return.
-
-*undrain* [*-jq*] [_NODE_]
-	End a drain.
+*drain*, *undrain* [*-jq*] [_NODE_]
+	Move all jobs off the node, and accept none until *undrain*. *drain* waits until the jobs have left,
+	unless it has *-W*; an interrupt ends only the wait. It exits with 1, and names the jobs, if some
+	cannot leave or would end when the node is switched off.
 
 *expel* [*-jqW*] [_NODE_]
-	Move the node's guests to other nodes or to their homes, and wait as *drain* does. No guests
-	arrive automatically until all have left or the remaining ones are held. *unblock* cancels
-	this command.
+	Move the node's guests away, and wait as *drain* does. *unblock* cancels this.
 
 *block*, *unblock* [*-jq*] [_NODE_]
-	Refuse new guests, or accept them again. Present guests can stay.
+	Refuse new guests, or accept them again.
 
 *stay*, *unstay* [*-jq*] [_NODE_]
-	Keep the node's own jobs from leaving it automatically, or allow that again. Those that have
-	left can stay away, and *migrate* still works.
+	Keep the node's own jobs from leaving it automatically, or allow that again.
 
 *speed* [*-jq*] [_NODE_] _VALUE_
-	Set the speed of the node's CPUs. 10000 is the standard CPU, and 0 selects the measured
-	speed.
+	Set the speed of the node's CPUs. 10000 is the standard CPU, and 0 selects the measured speed.
 
 *balance* [*-jq*] *on*|*off* [_NODE_]
-	Set whether jobs leave the node, or come to it, because of load. With *off*, they still
-	leave when memory runs out.
+	Set whether jobs leave the node, or come to it, because of load.
 
 *end-user* [*-jq*] _USER_
-	Kill the user's running, waiting and parked jobs on all nodes, and wait until they are over.
-	No *--on-end* command, retry or recovery follows. _USER_ is a name or a UID. Close the account
-	first, with *usermod -e 1* or by *[users] allow* in *mosixd.conf*(5), or the user can start new
-	jobs. The exit status is 1 if jobs may be left, as on a node that is down; repeat the command
-	when it is back.
+	Kill the user's jobs on all nodes. No *--on-end* command, retry or recovery follows. Close the account
+	first, or the user can start new jobs. If a node is down, repeat the command when it is back.
 
 *upgrade* [*-jqW*]
-	Prepare the whole cluster for a release with another protocol (see _doc/manual/setup.md_).
-	The command drains all nodes and parks the detached jobs. It names the other jobs, and waits
-	for their end; an interrupt ends only the wait. If a waiting or parked job is not detached,
-	the drain begins only after that job has started. The exit status is 1 if a node does not
-	answer, or with *-W* if jobs are left.
+	Prepare the whole cluster for a release with another protocol; _doc/manual/setup.md_ has the steps.
+	The exit status is 1 if a node does not answer, or with *-W* if jobs are left.
 
 *upgrade end* [*-jq*]
 	Let all jobs go on, after the upgrade or instead of it. Run it on the node where you ran
-	*upgrade*. Nodes that were drained before stay so, and frozen jobs stay parked until
-	*continue*. If a node does not answer, the exit status is 1; repeat the command later.
+	*upgrade*. Nodes that were drained before stay so, and frozen jobs stay parked until *continue*.
 
 # OPTIONS
 
-COMMANDS shows which command takes which option.
+## Choosing jobs
+
+*-a*, *--all*
+	Include the jobs of all users (root only).
+
+*-c*, *--cluster*
+	List the jobs of all nodes. The exit status is 1 if one does not answer.
+
+*-e*, *--ended*
+	List how the detached jobs of the last week have ended.
+
+*--waiting*
+	Choose the jobs that wait in the queue.
+
+*--name* _PATTERN_
+	Choose the jobs whose name matches this shell pattern.
+
+*--user* _USER_
+	Choose the jobs of _USER_ (root only).
+
+*--max-waiting* _N_
+	List only the oldest _N_ waiting jobs of each home.
+
+*--last* _N_
+	List up to _N_ moves (default 64, at most 1000).
+
+*-S*, *--since* _TIME_; *-U*, *--until* _TIME_
+	Count only these hours. _TIME_ is like *2026-12*, *"2026-12-31 18:00"*, *yesterday* or *7d*.
+	*--until* includes the day or month that it names.
+
+## Output
 
 *-j*, *--json*
 	Print results and errors as JSON.
 
-*-a*, *--all*
-	Include the jobs of all users. Only root can see them: for others, *ps* exits with 1 if it has
-	to leave some out.
-
-*-c*, *--cluster*
-	List the jobs of all nodes. If one is down or does not answer, list the others and exit with 1.
-
-*-t*, *--tree*
-	List child jobs below their parent. In a sorted list, a family takes the place of the member
-	that would come first.
-
-*-e*, *--ended*
-	List how the detached jobs of the last week have ended. Only *-acjl*, *--name* and *--user*
-	can be combined with it.
-
-*--waiting*
-	Choose the jobs that wait in the queue for their start.
-
-*--max-waiting* _N_
-	*ps*: consider only the oldest _N_ waiting jobs of each home.
-
-*--name* _PATTERN_
-	Choose the jobs whose name matches this shell pattern. '\*' matches all.
-
-*--user* _USER_
-	Choose the jobs of _USER_ instead of your own (root only).
-
-*-w*, *--watch*
-	Refresh the list every second, or every _SECONDS_, until you press *q*. Without a terminal,
-	print it repeatedly.
-
-*--now*
-	With *usage*: show what running jobs hold.
-
-*--history*
-	With *--json*, add the last ten minutes of up to 1024 nodes, since this *mosixd* started.
-
-*--last* _N_
-	List up to _N_ moves instead of 64, and at most 1000.
-
-*-p*, *--port* _PORT_
-	Listen on this port instead of a free one.
-
-*-d*, *--delay* _SECONDS_
-	Set the time between updates, as in _500ms_ or _2m_.
-
-*--openmetrics*
-	Use the format OpenMetrics 1.0.
-
-*-b*, *--batch*; *-n*, *--count* _N_
-	Print plain text for scripts; with *-n*, only _N_ updates.
-
-*-A*, *--ascii*
-	Draw with ASCII characters even in a UTF-8 locale.
+*-q*, *--quiet*
+	Print nothing on success. *invite* and *web* print only the token or the address.
 
 *-l*, *--long*
 	Show more columns.
@@ -432,313 +299,273 @@ COMMANDS shows which command takes which option.
 	Show these columns, separated by commas.
 
 *-s*, *--sort* _FIELD_
-	Sort by this field. *-*_FIELD_ sorts in descending order.
+	Sort by this field; *-*_FIELD_ reverses the order.
 
-*-q*, *--quiet*
-	Print nothing on success. *init* and *join* still print problems of the cluster. *wait*: do
-	not report a job's notices, why it has failed, or that *mosixd* is down. *invite*, *web*:
-	print only the token or the address.
-
-*--verify*, *--info*
-	See *checkpoint*.
-
-*--roll-back*
-	With *--verify*, assume that option of *mosix-run*(1).
-
-*--trace*
-	Print the duration of each step on each node.
-
-*--mode* *live*|*stop*
-	Override _live_ in *mosixd.conf*(5) for this move.
+*-t*, *--tree*
+	List the members of each array, family or job with *--nodes*.
 
 *-B*, *--by* _KEYS_
-	Print a row for each *user* (the default), *node*, and *hour*, *day*, *week* or *month*.
+	Print a row for each *user* (the default), *node*, *hour*, *day*, *week* or *month*.
 	Separate several keys by commas.
 
-*-S*, *--since* _TIME_; *-U*, *--until* _TIME_
-	Count only these hours. _TIME_ is like *2026-12*, *2026-12-31*, *"2026-12-31 18:00"*,
-	*18:00*, *today*, *yesterday*, *7d* or *"2 weeks ago"*. *--until* includes the day or month
-	that it names.
+*-w*, *--watch*
+	Refresh the list until you press *q*.
+
+*-d*, *--delay* _SECONDS_
+	Set the time between updates.
+
+*-b*, *--batch*; *-n*, *--count* _N_
+	Print plain text for scripts; with *-n*, only _N_ updates.
+
+*-f*, *--follow*
+	Go on printing until the job has ended.
+
+*-A*, *--ascii*
+	Draw with ASCII characters.
+
+*--history*
+	Add the last ten minutes to the JSON.
+
+*--openmetrics*
+	Use the format OpenMetrics 1.0.
+
+*--trace*
+	Print the duration of each step of the move.
+
+## Others
+
+*--now*, *--verify*, *--info*, *--roll-back*
+	See *usage* and *checkpoint*.
+
+*--mode* *live*|*stop*
+	Override _live_ in *mosixd.conf*(5).
 
 *-W*, *--no-wait*
 	Exit without waiting for the jobs.
 
+*-p*, *--port* _PORT_
+	Listen on this port instead of a free one.
+
 *-f*, *--file* _FILE_
 	Write the key to _FILE_.
-
-*-f*, *--follow*
-	With *logs*: wait until the job starts, and go on printing until it has ended.
 
 *--address* _ADDRESS_
 	Set the address at which the other nodes reach this machine. The default is the one that it
 	uses for outgoing traffic.
 
+*--token*
+	Read a token of *invite* from standard input, instead of using ssh.
+
+*--print-key*
+	Let *invite* print the key and the cluster's settings, for *join*.
+
 *--force*
 	End the jobs that prevent leaving, and unmount /mfs even if it is in use.
 
-*--token*
-	Read a token of *invite* from standard input, and fetch the key over the cluster's port
-	instead of ssh.
-
-*--print-key*
-	See *invite*.
-
-*-?*, *--help*
-	Like *help*.
-
-*-V*, *--version*
-	Print the version.
+*-?*, *--help*; *-V*, *--version*
+	Print help, or the version.
 
 # EXIT STATUS
 
 |[ *0*
 :< success
 |  *1*
-:  the request was refused or failed, and the reason was printed
+:  the request was refused or failed
 |  *2*
 :  the command line is invalid
 |  *3*
 :  no daemon runs on this node
 
-COMMANDS gives further statuses, especially for *wait*.
-
 # JSON
 
 Fields keep their names and meanings, but new fields may be added. Job numbers are strings such as
-"1.17". Sizes are in bytes, and loads in hundredths. Points in time are in seconds since 1970,
-unless their name gives another unit. This lists the jobs that are away:
+"1.17". Unless a name gives another unit, sizes are in bytes, loads in hundredths, and points in time in
+seconds since 1970. A value that is unknown or does not apply is usually null. This lists the jobs that are away:
 
 ```
 mosixctl ps --json | jq -r '.jobs[] | select(.node != .home) | .job'
 ```
 
-A command that fails prints one object with the fields _error_ (the message that it also prints on
-standard error) and _exit_status_.
+Below, _a_[] is an array, and parentheses after it hold the fields of its objects. _text_ is a message for
+people. A command that fails prints _error_ and _exit_status_.
 
-*status* prints _version_ (of the daemon), _uptime_s_, _nodes_, _nodes_up_ and _self_, which is
-either null or a node object as printed by *nodes*.
+## Nodes
 
-*nodes* prints an array _nodes_ of objects:
+*nodes* prints _nodes_[] with these fields:
 
-|[ *node*, *name*, *address*, *self*, *up*
-:< number, name, address; true for this node; true if the node is linked
-|  *state*, *incarnation*, *age_ms*
-:  state as in the table; how often the node has announced anew that it is alive; age of the figures
-   (null if unknown)
-|  *problem*, *flags*
-:  why the node cannot be used, or ""; the flags that the node announces
-|  *load*, *runnable*, *speed*
-:  load; running or runnable tasks in thousandths; CPU speed, where 10000 is the
-   standard CPU
+|[ *node*, *name*, *address*, *state*, *age_ms*, *load*, *speed*
+:< as in the table; the standard speed is 10000
+|  *self*, *up*
+:  whether it is this node; whether it is linked
+|  *problem*, *flags*[], *incarnation*
+:  why it cannot be used, or ""; its restrictions; how often it has announced itself anew
+|  *runnable*
+:  running or runnable threads, in thousandths
 |  *cpus*, *memory_bytes*, *memory_free_bytes*
-:  the machine's CPUs, memory and free memory
+:  what the machine has
 |  *cpus_usable*, *memory_usable_bytes*
-:  the CPUs (in thousandths) and memory that the node may use
-|  *jobs*, *guests*
-:  jobs whose home is the node; jobs of other nodes that run on it
-|  *waiting*, *parked*
-:  such jobs whose home is the node; 0 without a link to it
+:  what the node may use; CPUs in thousandths
+|  *jobs*, *waiting*, *parked*, *guests*
+:  numbers of its own jobs, and of its guests
 |  *kernel*, *criu*, *version*
-:  the node's versions of Linux, criu and MOSIX; _version_ is "" if it is not known
-|  *cpu_kind*, *cpu_moves_to*
-:  the number of its kind of CPU in this output (null if unknown); the other kinds to which its
-   jobs can move
-|  *gpus*, *gpus_free*
-:  an array of its cards, each with _model_; how many of them are free, or null if that is unknown
+:  its versions of Linux, criu and MOSIX
+|  *cpu_kind*, *cpu_moves_to*[]
+:  a number for its kind of CPU; the other kinds to which its jobs can move
+|  *gpus*[], *gpus_free*
+:  its cards, each with _model_; how many are free
 |  *history*
-:  with *--history*: the arrays _runnable_ and _memory_used_mib_, with a sample or null for each
-   _step_ms_, the oldest first
+:  _runnable_[] and _memory_used_mib_[], with a sample for each _step_ms_, the oldest first
 
-*web* prints _url_ and _port_.
+*status* prints _version_, _uptime_s_, _nodes_, _nodes_up_, and this node's object as _self_.
 
-*logs* prints _file_, its last 64 KiB as _text_, and _skipped_bytes_.
+## Jobs
 
-*moves* prints _missing_ as *ps --cluster* does, and an array _moves_, the oldest first. Its objects
-have _job_, _name_, _uid_, _user_, _at_ms_ (since 1970), _from_ and _to_ (0 for a job on disk),
-_reason_ and _text_. _downtime_usec_, _total_usec_ and _bytes_ are as for *migrate*, or null.
+*ps* prints _jobs_[] with these fields:
 
-*usage* prints an array _usage_ and an object _total_, with _jobs_, _cpu_usec_, _gpu_usec_ and
-_memory_byte_seconds_. The rows also have the keys of *--by*: _period_ (null for *earlier*), _uid_
-and _user_, and _node_. _exact_ is false if the sums cover more hours than were asked for, and
-_missing_ is as for *ps --cluster*. With *--now* it prints _missing_ and an array _holdings_, with
-_node_, _uid_, _user_, _jobs_, _cpus_, _gpus_ and _memory_bytes_.
-
-*nproc* prints _nproc_, and the numbers of _cpus_ and _nodes_ that it has counted.
-
-*ps* prints an array _jobs_ of objects:
-
-|[ *job*, *name*, *command*, *uid*, *user*, *cwd*, *moves*, *weight*
-:< as in the table of *ps*; _weight_ may be null
-|  *pid*
-:  process ID of the job's *mosix-run* at home, or 0 if unknown
+|[ *job*, *name*, *command*, *uid*, *user*, *pid*, *cwd*, *moves*, *weight*, *parent*, *children*, *cpus*, *gpus*,
+   *priority*, *after*[], *why*, *index*, *submitted*, *tries*, *saved*
+:< as in the table of *ps*
+|  *cpu_usec*, *rss_bytes*, *processes*, *net_bytes*, *net_rate*, *save_problem*
+:  there called *cpu*, *rss*, *procs*, *net*, *netrate* and *unsaved*
+|  *memory_declared_bytes*, *time_limit_s*, *retries*, *nodes*, *spread*
+:  the job's options
 |  *home*, *node*, *start_node*
-:  numbers of the home, the current node and the node where the job started
+:  node numbers; _node_ is 0 while the job waits or is parked
 |  *state*
-:  waiting or parked (_node_ is then 0), starting, running, stopped, frozen, moving, killed,
-   unreachable (the job's node is not linked), ending (its *mosix-run* still writes output),
-   or ended (a guest has ended, but its home does not know yet)
-|  *cpu_usec*, *rss_bytes*, *processes*
-:  total CPU time, current memory, number of processes
+:  waiting, parked, starting, running, stopped, frozen, moving, killed, unreachable, ending (output is still
+   being written) or ended (home does not know yet)
+|  *lock*, *frozen*
+:  whether the job is locked or frozen
 |  *started*
 :  when the job started or, if it waits, was queued
-|  *memory_declared_bytes*, *time_limit_s*
-:  the job's *--memory* and *--time-limit*, or null
-|  *cpus*, *priority*, *retries*, *after*
-:  the options of a job with *--queue*; otherwise null, and an empty array
-|  *gpus*, *nodes*, *why*, *index*
-:  as in the table of *ps*, and the job's number of nodes; the last two may be null
 |  *task_of*, *part_of*
-:  the array of a task, and the job of a part; or null
+:  the array of a task; the job of a part
 |  *tasks*
-:  null, or for an array an object with _count_, _running_, _waiting_, _ended_ and _failed_; an array's
-   _state_ is waiting until it ends
-|  *submitted*, *tries*, *saved*, *save_problem*
-:  as in the table of *ps*, which calls the last one *unsaved*; or null
-|  *lock*, *frozen*, *spread*
-:  whether the job is locked to its node, is frozen, or was started with *--spread*
+:  an array's _count_, _running_, _waiting_, _ended_ and _failed_
 |  *used*, *demand*
-:  CPUs that the job gets; running or runnable tasks (both in thousandths)
-|  *net_bytes*, *net_rate*
-:  bytes sent and received on all nodes, in total and per second
-|  *address*, *address6*
-:  IPv4 and IPv6 address of a job with its own network, or null
-|  *ports*
-:  an array of the published ports, with _host_address_ (null for all addresses), _host_port_,
-   _port_ (of the job) and _protocol_ (tcp or udp)
-|  *parent*, *children*
-:  a child job's parent, or null; a parent job's number of living children, which follow it in the
-   array with *--tree*
+:  CPUs that the job gets, and that it wants, in thousandths
+|  *address*, *address6*, *ports*[]
+:  with *--net*; each port has _host_address_, _host_port_, _port_ and _protocol_
 |  *memory_total_bytes*
-:  memory of the node where the job runs
+:  memory of the job's node
 
-With *--cluster*, an additional array _missing_ lists the nodes that did not answer. Its objects
-have _node_, _name_ and _text_ (the reason). With *--max-waiting*, _waiting_ counts all waiting jobs.
+*--cluster* adds the nodes that did not answer, as _missing_[] (_node_, _name_, _text_). With *--max-waiting*,
+_waiting_ counts all waiting jobs.
 
-*ps --ended* and *wait* print an array _jobs_ of objects:
+*ps --ended* and *wait* print _jobs_[] with these fields:
 
-|[ *job*, *name*, *command*, *uid*, *user*, *cpu_usec*, *moves*, *started*
+|[ *job*, *name*, *command*, *uid*, *user*, *home*, *node*, *cpu_usec*, *moves*, *started*
 :< as above
-|  *home*, *node*
-:  numbers of the home node and of the node where the job last ran
-|  *exit_status*
-:  the status that *wait* returns for the job
-|  *signal*
-:  number of the signal that killed the job, or null
-|  *lost*, *problem*
-:  true if the job was lost instead of ending by itself; why it was lost, could not start or was
-   ended by MOSIX, or null
-|  *timed_out*
-:  true if its time limit has ended the job
-|  *notices*
-:  an array of messages (see *wait*)
-|  *max_rss_bytes*
-:  peak memory, or null if it is not known
-|  *ended*
-:  when the job ended
+|  *ended*, *exit_status*, *signal*, *timed_out*, *lost*
+:  when and how the job ended
+|  *problem*
+:  why it was lost, could not start or was ended by MOSIX
+|  *notices*[], *max_rss_bytes*
+:  its warnings; its peak memory
 
-A home keeps all of these fields for each user's last 1,000 successes and 1,000 failures. For the last
-200,000 jobs, *wait* still knows the user, the node, and when and how the job ended; the other fields
-are 0 or empty.
+A home keeps all these fields for each user's last 1,000 successes and 1,000 failures. For the last
+200,000 jobs, *wait* still knows the user, the node, and when and how the job ended.
 
-*wait* adds _ok_, which is true if the result is known, even if the job failed or was lost, and
-_text_. For an unknown result, _text_ gives the reason, and the only other fields are _job_ (as
-given on the command line) and _exit_status_.
-
-*migrate* prints _job_, _from_ and _to_ (node numbers, or null if unknown), _downtime_usec_,
-_total_usec_, _bytes_, and an array _warnings_ if there are any.
-*--trace* adds an array _steps_ of objects with _node_, _step_ (the
-action), _at_usec_ (the time since the move was requested, by the clock of the job's home) and
-_took_usec_ (the time since the previous step on the same node).
-
-*checkpoint* prints _file_, _downtime_usec_, _total_usec_ and _bytes_ (the size of the file).
-
-*checkpoint --verify* prints _file_, _restorable_ and the arrays _obstacles_ and _notes_. Their
-objects have _check_ (seal, base, home, groups, node, job, network, memory, mounts, init or files)
+*wait* adds _ok_, which says whether the result is known. If it is not, the job has only _job_, _exit_status_
 and _text_.
 
-*checkpoint --info* prints _file_, _bytes_, _format_, _saved_, _criu_, _job_, _home_, _uid_, _user_,
-_command_, _cwd_, _base_ (a file name or null), _memory_bytes_ and the arrays _children_ (file
-names), _processes_ (names), _obstacles_ and _files_. Each file has _name_, _bytes_, _written_ and
-_kept_ (the checkpoint holds its contents).
+*explain* prints _movable_, _reasons_[], _notices_[] and _decisions_[]. Where they apply, it adds the messages
+_checkpoint_ and _family_, and these objects:
 
-*explain* prints _movable_, an array _reasons_ of messages, and an array _decisions_. For a job
-with *--checkpoint-every*, it adds the message _checkpoint_. For a member of a family, or to
-advise *--spread*, it adds the message _family_. A parent job has no decisions. The first decision
-is the one that would be made now, and the others are past decisions:
+- _ended_, as printed by *ps --ended*;
+- _waiting_, with _reason_ (after, cpus, memory, gpus, turn, nodes, user or tasks), _messages_[], _ahead_ (how
+  many of the user's jobs go first) and _jobs_[] (those that it waits for).
 
-|[ *at*
-:< the time; null for the decision that would be made now
-|  *reason*, *stays*, *text*
-:  the reason as one word; whether the job stays; the outcome
+The first decision is the one that balancing would make now, and the others are past ones:
+
+|[ *at*, *reason*, *stays*, *text*
+:< when and why it was made; whether the job stays
 |  *from*, *to*, *load_here*, *load_there*
 :  the two nodes and their loads
 |  *cost_here*, *cost_there*, *threshold*
-:  the saving on the current node if the job left; its cost on the best other node; the value that
-   the saving must exceed
-|  *move_ms*, *downtime_ms*
-:  expected duration of the move; the part of it in which the job would be frozen
-|  *age_needed_ms*
-:  the age that the job must reach before the move pays off
+:  the job's cost on each; the value that the first must exceed
+|  *move_ms*, *downtime_ms*, *age_needed_ms*
+:  expected duration and downtime of the move; the job's age from which it pays
 |  *files_node*, *files_time*
-:  the node whose files the job uses most or to which it talks most, or 0; the time that the job
-   loses away from that node, as a share of its CPU work
+:  the node whose files the job uses most; the share of time that it loses elsewhere
 
-*explain* also prints the array _notices_. For a job that has ended, it adds the object _ended_, as
-printed by *ps --ended*.
+## Other commands
 
-For a waiting or parked job, *explain* adds an object _waiting_. It has _reason_ (after, cpus,
-memory, gpus, turn, nodes, user or tasks), an array _messages_, _ahead_ (the number of jobs of the same user and
-home that go first) and an array _jobs_ (those that it waits for, or the first ones ahead).
+*usage*
+	_total_ and _usage_[], with _jobs_, _cpu_usec_, _gpu_usec_ and _memory_byte_seconds_. The rows add
+	_period_, _uid_, _user_ and _node_, as *--by* asks. _exact_ is false if the sums cover more hours than
+	you asked for. _missing_[] is as for *ps*.
 
-*lock*, *unlock*, *freeze*, *park*, *continue* and *priority* print an array _jobs_ of objects with
-_job_ (as given on the command line), _ok_ and _text_ (the reason for a failure).
+*usage --now*
+	_holdings_[] (_node_, _uid_, _user_, _jobs_, _cpus_, _gpus_, _memory_bytes_), _missing_[]
 
-*end-user* prints _jobs_ (how many it has killed) and an array _missing_ of the nodes where some may
-be left, with _node_, _name_ and _text_.
+*nproc*
+	_nproc_, _cpus_, _nodes_
 
-*upgrade* prints _ready_, the numbers of _parked_ and _waiting_ jobs, the array _missing_ with the
-numbers of the nodes that did not answer, and the array _left_ with _job_ and _text_ (the reason).
+*web*
+	_url_, _port_
 
-*drain*, *bring* and the other node commands print _node_ (null for this node) and _text_. Commands
-that move jobs add:
+*logs*
+	_file_, its last 64 KiB as _text_, _skipped_bytes_
 
-|[ *done*, *left*
-:< number of jobs that have moved; number that remain
-|  *waited*
-:  false with *-W*, in which case jobs may still be moving
-|  *stays*
-:  an array of up to 32 jobs that are not leaving, with _job_, _text_ (the reason) and _held_ (false
-   if the job leaves as soon as a node can take it)
+*migrate*
+	_job_, _from_, _to_, _downtime_usec_, _total_usec_, _bytes_, _warnings_[] if there are any. *--trace* adds
+	_steps_[] (_node_, _step_, _at_usec_, _took_usec_).
 
-If *drain* has waited, it also reports what switching the node off would do to the node's own jobs.
-_ending_ is an array of up to 32 jobs that would end, with _job_, _held_ and _text_. _waiting_ is
-the number of detached jobs that would wait for the node, and _queued_ that of the jobs in its
-queue. *drain*, *expel* and *bring* print all of this even when they are interrupted.
+*moves*
+	_moves_[] (_job_, _name_, _uid_, _user_, _at_ms_, _from_, _to_, _reason_, _text_, _downtime_usec_,
+	_total_usec_, _bytes_), _missing_[]. Node 0 stands for the disk.
 
-*init*, *join* and *leave* print _changed_ (false if nothing needed to change) and an array _steps_
-of objects with _step_, _changed_ and _text_. *init* and *join* add _node_, _name_, _address_,
-_nodes_ (the number of linked nodes) and _problems_ (as for *check*).
+*checkpoint*
+	_file_, _downtime_usec_, _total_usec_, _bytes_
 
-*invite* prints _token_, _address_ (of this node) and _seconds_ (how long the token is valid).
+*checkpoint --verify*
+	_file_, _restorable_, _obstacles_[] and _notes_[] (_check_, _text_). _check_ is seal, base, home, groups,
+	node, job, network, memory, mounts, init or files.
 
-*check* prints _ok_, _nodes_ (their number) and the arrays _problems_ and _hints_. Their objects
-have _check_ (nodes, ports, keys, clocks, users, names, cpus, criu, boot, settings, firewall,
-upgrade, security or gpus), _text_ and _remedy_.
+*checkpoint --info*
+	_file_, _bytes_, _format_, _saved_, _criu_, _job_, _home_, _uid_, _user_, _command_, _cwd_, _base_,
+	_memory_bytes_, _children_[], _processes_[], _obstacles_[], _files_[] (_name_, _bytes_, _written_, _kept_)
 
-*mfs* prints _mounts_ (paths), _operations_, _hits_ and the arrays _servers_ and _clients_. Their
-objects have _node_, _connected_, _delegating_, _open_files_, _requests_, _read_bytes_ and
-_written_bytes_. Servers also have _early_writes_, _unsent_bytes_ and _for_home_ (the home of the
-jobs that use this connection, or null). Clients also have _delegated_directories_,
-_delegated_files_ and _recalls_.
+*lock*, *unlock*, *freeze*, *park*, *continue*, *priority*
+	_jobs_[] (_job_, _ok_, _text_)
 
-*config check* prints _ok_, an array _problems_ of messages, and the settings that it found:
-_config_ (null if the file does not exist), _map_, _key_, _nodes_ (their number), _node_ (0 if the
-node is identified by its address) and _port_.
+*bring*, *drain* and the other node commands
+	_node_, _text_. Those that move jobs add the counts _done_ and _left_, _waited_, and up to 32 _stays_[] (_job_,
+	_text_, _held_). A job that is not _held_ leaves as soon as a node can take it.
+
+	*drain* also says what switching the node off would do. Up to 32 jobs that would end are in _ending_[],
+	and _waiting_ and _queued_ count those that would wait for the node.
+
+*end-user*
+	_jobs_ (how many it has killed), _missing_[]
+
+*upgrade*
+	_ready_, the counts _parked_ and _waiting_, _missing_[] of node numbers, _left_[] (_job_, _text_)
+
+*init*, *join*, *leave*
+	_changed_, _steps_[] (_step_, _changed_, _text_). *init* and *join* add _node_, _name_, _address_, _nodes_,
+	and the _problems_[] of *check*.
+
+*invite*
+	_token_, _address_, _seconds_ (how long it is valid)
+
+*check*
+	_ok_, _nodes_, _problems_[] and _hints_[] (_check_, _text_, _remedy_). _check_ is nodes, ports, keys, clocks,
+	users, names, cpus, criu, boot, settings, firewall, upgrade, security or gpus.
+
+*config check*
+	_ok_, _problems_[], _config_, _map_, _key_, _nodes_, _node_, _port_
+
+*mfs*
+	_mounts_[], _operations_, _hits_, _servers_[] and _clients_[] (_node_, _connected_, _delegating_, _open_files_,
+	_requests_, _read_bytes_, _written_bytes_). Servers add _early_writes_, _unsent_bytes_ and _for_home_. Clients
+	add _delegated_directories_, _delegated_files_ and _recalls_.
 
 # ENVIRONMENT
 
 *MOSIX_CONTROL*
-	The path of the daemon's socket. The default is _/run/mosix/control.sock_.
+	The daemon's socket. The default is _/run/mosix/control.sock_.
 
 # SEE ALSO
 

@@ -183,7 +183,7 @@ refuses users' jobs.
 *any_cpu* = *yes* | *no*
 	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
 	*--on all*. Use it if all programs are built for the least CPU of the cluster. Balancing may then also move a
-	job to a CPU with more registers, from which it cannot come home. See "What the destination needs" in
+	job to a CPU with more registers, from which it cannot come home. See DIFFERENT CPUS in
 	*mosix*(7). Default: *no*.
 
 # [MOVES]
