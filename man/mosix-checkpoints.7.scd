@@ -17,22 +17,20 @@ mosix-run -d --restore run.ckpt
 
 *mosixctl checkpoint* saves a running job once, and *--checkpoint-every* writes a _series_ of checkpoints. The
 files of a series build on each other, so copy all of them together, including _FILE.files-ID_. Checkpoints
-remain after the job ends. A series removes only the old files that it has written itself for this job.
+remain after the job ends.
 
 A checkpoint is compressed and encrypted, except for its header, which names the command, its directory and the
-user. The file gets its name only when it is complete. A checkpoint fails rather than use the last 256 MiB of a
-disk (less of a small one), but it does not know your quota.
+user.
 
 The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for ordinary file locks. So does
 any connection to a program at home, such as a database. A job that
 is away from home cannot be saved to a file below _/mfs_. *mosix-spread*(7) covers the checkpoint of a family.
 
-If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. *mosixctl ps* at its home calls
-the job _unsaved_, and *mosixctl explain* says why. If a second try fails too, the reason goes to the job's
-standard error. A detached job gets it in its *--output* file, if that is your own and no symbolic link.
+If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. *mosixctl ps* then calls
+the job _unsaved_, and *mosixctl explain* says why.
 
-A series pauses for five minutes when you ask the job to stop, so that it does not save a job that is ending. That
-is after Ctrl-C, or a SIGTERM, SIGINT or SIGHUP from *mosix-run*, *mosixctl kill* or *--time-limit*.
+When *mosix-run* or *mosixctl kill* passes on a SIGTERM, SIGINT or SIGHUP, the series pauses for five minutes, so that
+it does not save a job that is ending.
 
 # RESTORING
 
@@ -51,10 +49,8 @@ beginning; the restore skips what the job has already read. A file on standard i
 was. The job gets its new standard output as a pipe, so a program that seeks in its output, as *zip*(1) does,
 needs *--same-output*.
 
-A checkpoint holds the *mosix-init* with which the job started, so it outlives an upgrade or a new
-system disk. If an old checkpoint lacks that program, the restore uses
-_/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. The package keeps this copy at an upgrade; if it is
-missing, root can copy it from another node.
+A checkpoint outlives an upgrade or a new system disk. But an old one may need the file
+_/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_, which the package keeps; root can copy it from another node.
 
 # RECOVERY
 
@@ -62,36 +58,24 @@ With *--recover*, home restores the job by itself if the job's node stays unreac
 is down, the job goes on only when home is back. A job without a checkpoint is
 lost. A job that has ended on that node, but could not tell its home, runs again from its last checkpoint.
 
-A recovery waits while no node suits the job, or while home's disk is full. *mosixctl explain* says so. End the wait
-with *mosixctl kill -KILL* before you restore the job by hand. If three recoveries lead to no new checkpoint, home
-gives up, and the checkpoints stay.
+A recovery may have to wait, and *mosixctl explain* says why. End the wait with *mosixctl kill -KILL* before you
+restore the job by hand. Home gives up after three recoveries without a new checkpoint.
 
 # FILES OF THE JOB
 
 A checkpoint holds the files that the job has open or mapped, and its programs and libraries, up to
-*--keep-files*. A warning names what it leaves out. A restore compares them with today's files:
+*--keep-files*. A warning names what it leaves out.
 
-[[ *If*
-:< *Then*
-|  A file of yours is gone
-:  The restore puts it back, except on FAT and exFAT.
-|  A program or library has changed, or an input was replaced
-:  The job uses a private copy of the saved one. So it does not get a library's security fix.
-|  Any other file has changed in place
-:  You get a warning. With *--roll-back*, the job gets the saved contents.
-|  A file that the job writes was replaced
-:  The restore needs *--roll-back*. A recovery sets the other file aside by itself.
-|  A file that the checkpoint left out was replaced
-:  The restore fails. If the new file is a true copy with the same modification time, use *--overwrite*.
+A restore puts back those of your files that are gone. If a program or library has changed, or an input was replaced,
+the job uses a private copy of the saved one; so it misses a library's security fix. For any other change, the restore
+warns or refuses, and names the remedy. That is usually *--roll-back*, which gives the job the saved contents.
 
 ## Databases
 
 Restore or recover a database with *--roll-back*, and end its other users first. Without that option, the restore
 refuses an SQLite database that has changed if it has a journal, but most other databases get only a warning.
 
-A file of which the job had locked a part must keep its device and inode numbers (DATABASES in
-*mosix-consistency*(7)). So do not replace it with a copy. Keep it out of the job's own _/dev/shm_, and run such a
-job at home if it has *--no-tether*.
+Do not replace the database with a copy (DATABASES in *mosix-consistency*(7)).
 
 ## Later writes
 
@@ -103,24 +87,16 @@ A warning names the files and directories that the job has created since. *--rol
 to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished. No restore can undo a removal
 or a rename by the job. Files that you have moved away stay as they are.
 
-In these cases the restore warns instead of cutting, and the job's lines may appear twice:
+If the restore cannot be sure that only the job has written a file, it warns instead of cutting, and lines may
+appear twice. That is always so at a new home, and on NFS, ZFS, overlayfs or a subvolume of btrfs. There the warning
+names only open files.
 
-- Another program may have written the file, or has it open for writing at home.
-- The saved job still runs.
-- The job has a new home, or the file is on NFS, ZFS, overlayfs or a subvolume of btrfs. The warning then names only
-  open files.
-
-To get such a file as it was, rename it, and the restore puts back the saved one. That does not work for a file that
-the checkpoint lacks, or that the job has inherited, as by a redirection.
-
-After a power cut at home, files may lack data from before the checkpoint, unless the job had called
-*fsync*(2). If a file changed just before the power failed, the restore cuts it only with *--roll-back*.
+After a power cut at home, files may lack data from before the checkpoint, unless the job had called *fsync*(2).
 
 ## Copies
 
 The job may write over what is newer than its checkpoint. So the restore first copies the job's files that have
-changed since. If the job has made, removed or renamed a directory since, it copies all that is there now. Without room for the
-copies it fails, unless you give *--overwrite*.
+changed since. Without room for the copies it fails, unless you give *--overwrite*.
 
 The copy of an open file is _.NAME.later-N_ beside it. Other copies go to the directory _.mosix-later-N_ beside the
 checkpoint. Keep the checkpoints out of a tree that the job reads as a whole, and mind that a job like
@@ -151,23 +127,16 @@ looks for, such as a stop file or another program's lock. So check what the rest
 A checkpoint holds named pipes with their unread data, unix sockets and *inotify*(7) watches. The job misses the
 events and data that came between checkpoint and restore.
 
-The restore fails if another program uses the name of such a pipe or socket. It cannot see the socket of
-another job on a third node, so it warns if it replaces a socket that is newer than the checkpoint.
-
 # VERIFYING
 
-*mosixctl checkpoint --verify* reads the whole checkpoint, and says what would prevent a restore and what a restore
-would do to your files. It starts no process of the job, so it misses these obstacles:
-
-- a port or a file lock that another program has taken;
-- a program that the checkpoint does not hold, if another of the same size was written over it;
-- a CPU with other registers, to which the job cannot be adapted.
+*mosixctl checkpoint --verify* says what would prevent a restore, and what a restore would do to your files. It
+misses a port or lock that another program has taken, and a CPU to which the job cannot be adapted. It can also miss a
+change of a program that the checkpoint does not hold.
 
 # A NEW HOME
 
-Restore a job on its home while that node is up. If it is gone for good, use *mosix-run --restore*
-_FILE_ *--new-home* on another node of the cluster. That node must see the job's files under the same
-names, for example through NFS. A job with *--net* needs its address, so the new home must have the
+If a job's home is gone for good, use *mosix-run --restore* _FILE_ *--new-home* on another node of the cluster. That
+node must see the job's files under the same names, for example through NFS. For a job with *--net*, it must have the
 same _pool_ (*mosixd.conf*(5)). A home that was installed anew under its old number needs no option.
 
 The restore ends the saved job on all nodes that it can reach. *If the old home is only cut off, the job may still
@@ -178,14 +147,10 @@ The restore also creates the empty file _mosix-JOB.new-home-ID_ beside the job's
 _.mosix-JOB.new-home-ID_ in its working directory. That file keeps the old home from starting the job again.
 Remove it if the restore has failed and you expect the old home back.
 
-If the saved job was itself restored with *--new-home*, the jobs that it had replaced are killed too.
-First check that none of them still runs and has made more progress.
+A second *--new-home* also kills the jobs that the first had replaced, so check that none of them has got further.
 
-Remove the old home's checkpoints once the new home has saved the job.
-
-Another node cannot open a checkpoint from before a change of the cluster key, or one in format 1
-(see *--info*). Root must then give it the
-old home's _/var/lib/mosix/checkpoint.key_ from a backup.
+Another node cannot open a checkpoint from before a change of the cluster key, or one in format 1.
+Root must then give it the old home's _/var/lib/mosix/checkpoint.key_ from a backup.
 Choose a node that has no checkpoints or parked jobs of its own, because those need its present key.
 
 # SEE ALSO

@@ -7,9 +7,8 @@ mosix-consistency - when programs on different nodes see each other's changes to
 # DESCRIPTION
 
 Each file is stored on one node, its _server_. The other nodes are its _clients_. Programs on a
-client reach the file through _/mfs_ or, if they are jobs, through the "/" of their home. Some of the
-guarantees below depend on the kernel (see _doc/manual/versions.md_). *mosix-mfs*(8) lists further differences
-from a local disk.
+client reach the file through _/mfs_ or, if they are jobs, through the "/" of their home. *mosix-mfs*(8) lists further
+differences from a local disk.
 
 These rules are tested on ext4, XFS, btrfs, tmpfs and NFS 4, but not on ZFS, Ceph or Lustre.
 
@@ -28,11 +27,10 @@ up to two seconds for the writes. Call *fsync*(2) before you send word through a
 file on another file system.
 
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
-1 MiB. If *fcntl*(2) sets that flag only after the open, a write may be torn; *mosix-run* warns of that.
+1 MiB. Give that flag to *open*(2), not to *fcntl*(2).
 
-*Programs.* Nobody can open a program for writing while a job runs it: "Text file busy", or on the
-server before Linux 6.14 "Operation not permitted". This does not hold for programs that root owns,
-nor for the server's own processes on a network file system.
+*Programs.* Nobody can open a program for writing while a job runs it. This does not hold for programs that root
+owns, nor for the server's own processes on a network file system.
 
 *Deleted files.* An open file stays usable after it is deleted.
 
@@ -50,9 +48,7 @@ opened the file. Call *fstat*(2) first.
 *Zeros.* A reader may get zeros for bytes that another process on the same client is just appending. With
 *read*(2), that happens only if the writer opened the file after the reader, and has not appended for a minute.
 
-*Working directories.* A job's working directories keep their file systems mounted. *getcwd*(3) and
-".." follow a rename on another node within a second, or later on a node with hundreds of processes
-in jobs.
+*Working directories.* *getcwd*(3) and ".." follow a rename on another node about a second late.
 
 *NFS.* If the server has a file on NFS and another machine changes it, a job sees that when it
 starts or moves, and when it locks or opens the file. In its first five seconds on a node, an
@@ -65,32 +61,22 @@ root's stores to a mapping whose file is closed, if only root may write that fil
 
 # WRITE ERRORS
 
-Three kinds of write can fail after they have returned:
+Up to 8 MiB of writes may return before they reach the server. The next *write*(2), *fsync*(2) or *close*(2)
+reports their error, and *msync*(2) that of a mapping. A write waits for the server with O_SYNC, O_DSYNC or
+O_DIRECT, and if less than 256 MiB are free there.
 
-- Writes in quick succession return before they reach the server, up to 8 MiB of them. The next
-  *write*(2), *fsync*(2) or *close*(2) reports their error. Each write waits for the server if less than
-  256 MiB is left on the disk or under a quota, on btrfs with quotas, and with O_SYNC, O_DSYNC or O_DIRECT.
-- A network file system of the server may find a full disk only at *close*(2), which reports that.
-- Stores to a mapping fail when their pages are written back. *msync*(2) reports that.
-
-You get a warning that names the file. Until a call has returned the error to the program, the job cannot move,
-and *mosix-run* would end with 125 instead of 0. Such calls are *write*(2), *fsync*(2) and, on a network file system,
-*close*(2). After a failed store to a mapping, this state is permanent. A job with *--nodes* also ends with 125 if one of its nodes
-dies before it has confirmed its writes.
+*mosix-run* warns of each such error. If the program has not been told of it, the job cannot move, and ends with 125
+instead of 0.
 
 # LOCKS
 
 Both *flock*(2) and *fcntl*(2) locks on files exclude processes on all nodes. A lock on a directory holds
 only on one node, so a job comes home to take one. You get a warning if it cannot come.
 
-A client keeps its locks for one minute after its connection breaks. After that, or if *mosix-mfsd* dies, they are
-free until the client has taken them again. If another process holds the lock by then, all further
-operations on that open file fail with "Input/output error". They also fail if the server cannot
-take over the lock of a job that leaves home.
-
-If the other process has come and gone, the program gets no error. So *mosix-run* warns whenever a job has
-lost a lock. For a detached job the warning is in the log of its home, and for other programs in that of the
-client.
+A client loses its locks if its connection is broken for a minute, or if *mosix-mfsd* dies. It then takes them again.
+If another process holds one by then, all further operations on that open file fail with "Input/output error".
+*mosix-run* warns of every lost lock, because another process may have come and gone. For detached jobs and other
+programs, only the log does.
 
 When a job closes a file, its *flock*(2) and open file description locks end before anybody hears from the job
 (see *Messages* above). Only if a child of *--spread* has inherited the locked file may its output or exit
@@ -102,7 +88,6 @@ descriptor is closed; unlock it explicitly.
 Jobs can use a lock to take turns at one pipe, because a job's output arrives before its lock ends. A job that
 calls *flock*(2) on that pipe itself comes home. Lines can still mix in these cases:
 
-- The job is away, and the reader takes nothing for ten seconds. *mosix-run* then warns.
 - The job is away, and ends its lock by closing a file that only root may write.
 - The job is at home, and its output is a terminal, a socket, a named pipe, another user's pipe, or a file for
   which it gets a pipe (see *mosix-run*(1)). A lock on such an output keeps nobody out.
@@ -110,10 +95,8 @@ calls *flock*(2) on that pipe itself comes home. Lines can still mix in these ca
 
 # MAPPINGS
 
-A program that opens a file sees the data that others have written before, and all that processes
-on the server have stored through mappings. A program that keeps the file open sees later stores
-once the file's modification time changes. That happens at the next *msync*(2) on most file systems,
-and never on tmpfs.
+A program that opens a file sees all that processes on the server have stored through mappings. If it keeps the
+file open, it sees later stores after their *msync*(2), or on tmpfs never.
 
 Programs on several nodes can share memory through a file if they protect it with locks on that
 file. A process that takes a lock sees everything that other processes had stored in their mappings
@@ -124,14 +107,13 @@ so others can write to the rest of the file. With locks it writes back groups of
 file whole pages. On a network file system, it may overwrite the data of a process on the server that opens
 the file later.
 
-Without locks, only the processes of one node can share a file's pages. So if a job maps a file
-that it and a job on another node have open for writing, both come home. They also come when a program at home maps the file, if home has
-Linux 6.14 and ext4, XFS or btrfs. If a job cannot come, *mmap*(2) fails, and *mosix-run* says why.
-MAPPINGS in *mosix-mfs*(8) covers other homes, programs that are no jobs, and jobs with *--no-tether*.
+Without locks, only the processes of one node can share a file's pages. So a job comes home to map a file
+that another node writes too. If it cannot come, *mmap*(2) fails, and *mosix-run* says why. A job also comes when a
+program at home maps its file, but only if home has Linux 6.14 and ext4, XFS or btrfs. MAPPINGS in *mosix-mfs*(8)
+covers the other cases.
 
 A mapping shows what other nodes write with *write*(2) only later, or after *fstat*(2) or a lock. Until then,
-storing the value that the mapping already shows has no effect. *mosix-run* warns if a job maps a file for
-reading while another node has it open for writing without locks, but it may miss a brief writer.
+storing the value that the mapping already shows has no effect. *mosix-run* warns of such a writer, but may miss a brief one.
 
 # DATABASES
 
@@ -141,35 +123,25 @@ processes.
 
 If the device or inode number of an open file changes, SQLite refuses to write or loses committed rows, and
 gfortran's second OPEN overwrites the earlier records. A job keeps the numbers of its home's files, so it can move
-with open databases. It cannot keep them for files in its own _/dev/shm_ or in _same_trees_, or with
-*--no-tether*. These rules protect such a file, unless the job has mapped it for writing:
-
-- While the file is open for reading and writing, balancing and *--spread* leave the job where it is. Other moves,
-  parking and a restore go ahead, with a warning.
-- While a part of the file is locked, as by SQLite in WAL mode or in a transaction, the job neither moves nor is
-  parked. Start it where it is to run, or close the file during long computations.
-
-*mosix-run --renumber-files* lifts these rules. It is safe if the job only reads its database, or opens it anew
-before it writes.
+with open databases. That does not hold in its own _/dev/shm_, in _same_trees_, or with *--no-tether*. MOSIX then
+refuses the move or warns, unless the job has mapped the file for writing. *mosix-run --renumber-files* allows the
+move. That is safe if the job only reads its database, or opens it anew before it writes.
 
 # CRASHES AND POWER LOSS
 
-Data that *fsync*(2) has confirmed survives all of the following failures, with one exception. A job
-that alone has written a large mapping may overwrite whole pages that others write while it has no
-connection to the server; *mosix-run* warns of that. Other writes are affected as follows:
+Data that *fsync*(2) has confirmed survive these failures, unless *mosix-run* warns that a job's large mapping may have
+overwritten them. Other writes fare as follows:
 
 *mosix-mfs*, *mosix-mfsd* or *mosixd* is killed
-	No data is lost. But on a kernel that cannot resend FUSE requests (see *mosix-mfs*(8)), the death of
-	*mosix-mfs* breaks the open files and loses the writes in flight.
-	A file that is deleted but still open ends with *mosix-mfsd*. After the death of *mosix-mfs*,
-	the first *stat*(2) of a file may show a modification time that is up to 3 ns off.
+	No data is lost. But on some kernels (_doc/manual/versions.md_), the death of *mosix-mfs* breaks the open
+	files and loses the writes in flight. On any, it can shift a modification time by 3 ns for one *stat*(2). A
+	deleted file that is still open ends with *mosix-mfsd*.
 
 The link is cut, or the client is frozen
 	The writes in flight arrive when the client returns. After two seconds, other programs stop
 	waiting and see the file without those writes. If one of them writes the file, its data
 	stay: the late writes and all further ones of that open file fail with "Connection timed
-	out", unless they append. The O_TRUNC of a job's own new file can arrive late too. Home refuses the
-	late writes of a job that it has given up or killed meanwhile.
+	out", unless they append. The O_TRUNC of a job's own new file can arrive late too.
 
 The client crashes or loses power
 	Up to 8 MiB of the last writes to files that were still open may be lost. Files that were

@@ -48,13 +48,12 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 	has *binding* in *mosixd.conf*(5). *OMP_NUM_THREADS* becomes _N_, unless you have set it or use *--spread*.
 
 *-m*, *--memory* _SIZE_
-	Start the job on a node with this much free memory, and reserve it. _SIZE_ is in MiB, or has a
-	unit, as in _512M_ or _1.5G_. If no node has it free, a job of the queue waits, and any other starts
-	with a warning. The job may use more, unless its node has *binding*.
+	Start the job on a node with this much free memory, and reserve it. Only a job of the queue waits until one
+	has it. _SIZE_ is in MiB, or has a unit, as in _1.5G_. The job may use more, unless its node has *binding*.
 
 *--gpus* [_MODEL_:]_N_
 	Wait for _N_ free cards of NVIDIA or AMD on one node, as in *--gpus a100:2*. Implies *--queue* and
-	*--resident*. No real card has been tried yet. See _doc/manual/gpus.md_.
+	*--resident*. No real card has been tried yet; see _doc/manual/gpus.md_.
 
 *--time-limit* _TIME_
 	When the job has run this long, send SIGTERM to all its processes, and SIGKILL 10 seconds later. The
@@ -72,8 +71,8 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 ## Run for days
 
 *-d*, *--detach*
-	Print the job's number and exit. The job gets no input, and you may log out. *mosixctl wait* and
-	*mosixctl ps --ended* show how it ends. Its output is dropped, unless it has *--output* or *--queue*.
+	Print the job's number and exit. The job gets no input, and you may log out. *mosixctl wait*
+	shows how it ends. Its output is dropped, unless it has *--output* or *--queue*.
 	A job that runs on another node survives a reboot of this one.
 
 *-o*, *--output* _FILE_
@@ -104,8 +103,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 
 *-r*, *--on* _NODES_
 	Start the job on one of these nodes, and let nobody move it to any other. _NODES_ is a list
-	like _n1,3-5,192.168.1.9_, and may have *home* or *all*. Without this option or *-n*, the job
-	starts only on a CPU that has all instructions of this node.
+	like _n1,3-5,192.168.1.9_, and may have *home* or *all*.
 
 *-F*, *--or-home*
 	With *-r*: if none of those nodes is available, start the job at home instead of failing.
@@ -118,8 +116,8 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	Let the job belong to the node where it starts. It has its home's files, but that node's host
 	name, loopback, ports and public devices, except GPUs. It can use all system calls.
 
-	The job is never moved, saved or parked, so a drain waits for its end. It has the limits of *--lock*. If home's _/etc/hosts_ gives home a
-	loopback address, the job finds the real one there.
+	The job is never moved, saved or parked, and has the limits of *--lock*. Its _/etc/hosts_ gives home's real
+	address, never a loopback one.
 
 *--scratch*
 	Give the job the empty folder _/run/scratch_ on its node's disk, and set *TMPDIR* to it. The folder is
@@ -176,14 +174,14 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	MOSIX_COMMAND, MOSIX_STATE (*done*, *failed*, *killed*, *timeout* or *lost*), MOSIX_STATUS,
 	MOSIX_REASON, MOSIX_LAST_NODE, MOSIX_CPU_SECONDS and MOSIX_OUTPUT.
 
-	A command may run for 10 minutes, and four of yours run at a time. About 15,000 more can wait, also
-	across a reboot or drain of home. *mosixd* logs and drops any further ones.
+	A command may run for 10 minutes, and four of yours run at a time. About 15,000 more can wait;
+	*mosixd* logs and drops any further ones.
 
 ## More on checkpoints
 
 *--recover*
 	With *--checkpoint-every*: if the job's node dies, resume the job from its last checkpoint on another
-	node. Only its home can do that, so the job waits while home is down. Implies *--detach*.
+	node. Implies *--detach*.
 
 *--checkpoint-file* _FILE_
 	Name the checkpoints _FILE_.1, _FILE_.2, and so on. _FILE_ itself is a link to the newest
@@ -196,9 +194,8 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	Let each checkpoint hold up to _SIZE_ of the job's files, programs and libraries (default 512M).
 
 *--roll-back*
-	With *--restore* or *--recover*: give each file that the job has changed in place the contents
-	that it had at the checkpoint. The replaced file stays beside it as _.NAME.replaced-N_.
-	Files that the job has created since become _.NAME.later-N_.
+	With *--restore* or *--recover*: give the job's files the contents that they had at the checkpoint, and set
+	aside those that it has created since. A replaced file stays as _.NAME.replaced-N_.
 
 *--overwrite*
 	With *--restore* or *--recover*: do not back up the files that have changed since the checkpoint,
@@ -241,8 +238,8 @@ By default a job starts at home if the load there is low, and otherwise on the n
 
 *--pipe-output*
 	Give the job a pipe even if standard output is a file; *--checkpoint-every* implies this.
-	Away from home, a pipe is faster for many small writes. It also lets the job move after a rotation of the
-	file, and spares programs that watch the file an IN_CLOSE_WRITE at each move.
+	Away from home, a pipe is faster for many small writes. It also spares programs that watch the
+	file an IN_CLOSE_WRITE at each move.
 
 *--close-fds*
 	Give the job no descriptors above 2.
@@ -261,15 +258,13 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	this. It is implied if _/dev/shm_ appears in the command, the directory, *--output*, *$TMPDIR*, or the
 	first 32 KiB of the command's shell script.
 
-	Away from home, those files are as slow as any other, and a job that shares a mapping comes home.
-
 *--own-shm*
 	Give the job its own _/dev/shm_ even if the command names it, as for fast temporary files.
 	Remove them before the job ends, or they are copied to the _/dev/shm_ of the home.
 
 *--renumber-files*
-	Let the job be moved and restored although its open files then get other device or inode numbers. That
-	can cost SQLite rows and Fortran records; see DATABASES in *mosix-consistency*(7).
+	Let the job move although its open files get other device or inode numbers. That can cost data; see
+	DATABASES in *mosix-consistency*(7).
 
 *--wait-all*
 	End the job with its last process, not with the program. The exit status is still that of
@@ -295,8 +290,6 @@ These statuses are its own:
 |  *127*
 :  _PROGRAM_ was not found
 
-For *--after*, *--on-end* and *mosixctl wait*, a job has succeeded only when all its output is written.
-
 # THE QUEUE
 
 ```
@@ -306,15 +299,11 @@ mosixctl explain "$b"       # what does it wait for?
 mosixctl wait "$b"
 ```
 
-A detached job outlives your logout, and keeps its place in the queue across a reboot.
-Without *--output*, it writes to
-mosix-_JOB_.out in the current directory. Without *--detach*, *mosix-run* waits with the job.
-*mosix-batch*(1) queues many jobs at once, and *mosixctl*(1) controls them.
+A detached job keeps its place in the queue across a reboot. Without *--output*, it writes to mosix-_JOB_.out in
+the current directory. *mosix-batch*(1) queues many jobs at once, and *mosix-slurm*(1) runs scripts with *#SBATCH* lines.
 
-A job reads its program and files when it starts, not when you submit it. You usually get a warning if
-its script has changed meanwhile. With *--copy-script*, it runs the script as you submitted it.
-*mosix-run* ignores *#SBATCH* lines, and says
-so. For such scripts, use *sbatch* (*mosix-slurm*(1)).
+A job reads its program and files when it starts, not when you submit it. Use *--copy-script* if you go on editing
+its script.
 
 Users take turns by their recent use. The priority orders your own jobs. To make room for a job, MOSIX
 may _park_ one with a lower priority: it saves that job to disk, and resumes it later. A job with a negative priority also
@@ -330,12 +319,11 @@ a=$(mosix-run --array 1-1000%20 sh -c './fit sample-$MOSIX_INDEX')
 mosix-run -d --after "$a" ./summarize
 ```
 
-An array has one job number, and one line in *mosixctl ps*. It ends when all its _tasks_ have ended:
+An array has one job number. It ends when all its _tasks_ have ended:
 with status 0, or else with that of the first one that failed. *--after* and *--on-end* concern the
 whole array, and all other options each task. A task writes to mosix-_ARRAY_\__INDEX_.out.
 
-The commands of *mosixctl* act on all tasks, and _ARRAY_\__INDEX_ names one, like *1.17_5*. An array has at
-most 200,000 tasks, with indexes up to 4,000,000.
+An array has at most 200,000 tasks, with indexes up to 4,000,000.
 
 ## Several nodes
 
@@ -344,8 +332,7 @@ mosix-run --nodes 3 --cpus 8 mpirun ./a.out
 ```
 
 The program starts on one of the nodes, once the job has them all. It reaches the others with
-*mosix-rsh*(1), which Open MPI and MPICH use by themselves. *OMP_NUM_THREADS* is 1 unless you have set it.
-If one of the nodes dies, the whole job is lost. The nodes must reach each other's TCP ports 21000 to 21999.
+*mosix-rsh*(1), which Open MPI and MPICH use by themselves. If one of the nodes dies, the whole job is lost.
 
 While the job waits, the queue keeps nodes free for it. Give your jobs a *--time-limit*, so that short
 ones can run in such gaps.
@@ -353,9 +340,8 @@ ones can run in such gaps.
 # DESCRIPTORS
 
 Pipes and redirections work as usual, and no byte is lost or doubled when the job moves. The job consumes
-only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. If another process
-reads the same input at the same time, *mosix-run* fails with a message; such readers need *--read-ahead*.
-It cannot notice another reader of an input in which all bytes are alike.
+only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. If another process reads the same
+input at the same time, use *--read-ahead*. Otherwise *mosix-run* fails, or notices nothing if all bytes are alike.
 
 The job gets a file on standard input or output as a file. In these cases it gets a pipe instead, in which
 a seek fails with "Illegal seek":
@@ -370,9 +356,7 @@ Writes of up to 4096 bytes stay whole when several jobs share a pipe. If a signa
 program, and the reader takes no output for 2 seconds, the rest is dropped.
 
 A job that is not detached also inherits up to 249 descriptors above 2. Files and up to 32 pipes travel with
-it. A socket, a directory, a locked file, a file that is open for update, or the jobserver of *make*(1) keeps
-the job at home. If your options do not let the job stay there, it starts without that descriptor, and
-*mosix-run* warns.
+it. Others, such as sockets, keep the job at home, and *mosix-run* says so.
 
 # PROCESSES
 
@@ -389,23 +373,20 @@ Apptainer runs in any job. Rootless Podman runs in none, because *newuidmap*(1) 
 
 # SCHEDULING
 
-Put *chrt*(1), *ionice*(1) or *taskset*(1) before *mosix-run*, as before any program. Low priorities hold on
-every node. Real time and *taskset* hold only at home, so use *-h* for a job that needs them. A job never gets
-*chrt --deadline*. You are told if the job cannot have what you have set.
+Put *chrt*(1), *ionice*(1) or *taskset*(1) before *mosix-run*. Low priorities hold on every node. Real time and
+*taskset* hold only at home, so use *-h* for a job that needs them.
 
 Threads that the job pins to CPUs, as with *OMP_PROC_BIND*, get new CPUs in each move. Threads that were apart
 stay apart, unless the node has too few CPUs.
 
-A job does not inherit its caller's NUMA policy, and a move drops all such policies. To use one, write
-*mosix-run -L numactl* ...
+For a NUMA policy, write *mosix-run -L numactl* ...
 
 # TERMINAL AND JOB CONTROL
 
 The job has a terminal if you have one, so line editing, editors, shells, *fg* and *bg* work as usual. While
 the job's node is unreachable, typed keys wait, but Ctrl-Z returns to the shell at once.
 
-Keys that the job has not read go back to the shell only if _dev.tty.legacy_tiocsti_ is 1. Otherwise *mosix-run*
-says that they are lost.
+Keys that the job has not read go back to the shell only if _dev.tty.legacy_tiocsti_ is 1.
 
 If standard output is a pipe, as in *mosix-run ls | less*, the job gets typed input only line by line. If
 standard input is a pipe, as in *ls | mosix-run less*, it gets keys once that input has ended.
@@ -415,7 +396,7 @@ standard input is a pipe, as in *ls | mosix-run less*, it gets keys once that in
 With *--net*, the job has its own network, as a container does. Its address and connections move with it, and
 clients notice only a pause. Clients connect to the ports that *-p* publishes at home, and the job's own
 connections come from there. Programs at home can also reach all ports of the job at its address, which
-*mosixctl ps* shows.
+*mosixctl ps* shows. The job may listen on any port, and uses the name servers of home.
 
 ```
 mosix-run -p 8080:80 python3 -m http.server 80 &
@@ -430,10 +411,9 @@ FIREWALLS in *mosix-gateway*(8), and "Listens only on 127.0.0.1 or ::1" in *mosi
 ## Replicas
 
 Each replica is a job without input or terminal. A new connection goes to one that listens on all published
-ports; the more CPU time it can get, the more likely it is chosen. If no replica is ready, clients wait.
+ports, and more go to those with more CPU time. If no replica is ready, clients wait.
 
-*mosix-run* replaces each replica that ends, with a growing pause if it ran for less than 5 seconds. Until
-one replica has run that long, a failed start or five exits in a row end the whole service.
+*mosix-run* replaces each replica that ends. It gives up if the program keeps ending right from the start.
 
 To replace a replica without a failed request, use *mosixctl kill*. The replica gets no new connections, and
 receives the signal when its clients have gone, or after 10 seconds.

@@ -18,15 +18,14 @@ max = 20        # a comment; ";" starts one too
 owner_first = yes
 ```
 
-Case does not matter in names or in words such as *yes*. You can also write *true*, *on* or *1* for *yes*, and
-*false*, *off* or *0* for *no*. Unknown sections and keys are errors. The retired settings
-*change_log* and *late_pages* have no effect, and draw a warning.
+Case does not matter in names, or in *yes* and *no*, for which you can also write *true* and *false*, *on* and
+*off*, or *1* and *0*. The retired settings *change_log* and *late_pages* have no effect.
 
 Sizes, times and rates may have a unit: _512M_ or _1.5 GiB_ (all powers of 1024); _500ms_, _1h30m_ or _1d_;
 _100M_ or _1 Gbit/s_; _50%_. A plain number is in the unit that is given below.
 
 After a change, run *mosixctl config check* and *systemctl reload mosixd*. After an error the old
-settings stay, and *systemctl status mosixd* shows the line.
+settings stay.
 
 # [NODE]
 
@@ -49,15 +48,13 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 *seeds* = _ADDRESS_[:_PORT_], ...
 	The nodes that this node asks for the members of the cluster: up to 16 IPv4 addresses or
-	names from _/etc/hosts_. A node that is not in the map joins with its previous number, with
-	*number* from above, or with a free number that the seeds find. The first node of such a
-	cluster lists itself as a seed. A seed without _PORT_ has this node's *port*. Default: none.
+	names from _/etc/hosts_. The first node of a cluster without a map lists itself. Default: none.
 
-	Such a node uses the address from which it reaches the first seed.
+	A node that is not in the map gets its previous number, *number*, or a free one. It uses the address from
+	which it reaches the first seed.
 
 *mesh* = _N_
-	In a cluster of up to _N_ nodes, every node keeps a link to every other. In a larger
-	cluster, nodes open links on demand and close them after a minute without use. Default: 16.
+	Up to _N_ nodes keep links to each other. A larger cluster opens links on demand. Default: 16.
 
 *same_trees* = _DIRECTORY_ ...
 	Up to 8 directories, separated by spaces or commas, that hold the same files on all nodes.
@@ -66,14 +63,10 @@ settings stay, and *systemctl status mosixd* shows the line.
 	job, each directory looks like a separate file system. Its path must contain no symbolic link.
 	Default: none.
 
-	*mosix-exports*(5) says what happens if the other node restricts such a directory.
-
 *grace* = _SECONDS_
-	How long jobs outlive a lost node. If a job's home is lost, the job is frozen after this
-	time and killed after twice this time. If the node where a job runs is lost, the home gives
-	the job up after twice this time plus 10 seconds. If the node returns before then, the job
-	continues. A detached job is given up only after a week, unless home can recover it. The value must
-	be the same on all nodes. Default: 120.
+	How long jobs outlive a lost node. A job that has lost its home is frozen after this time, and killed after
+	twice this time. Its home gives it up 10 seconds later. A detached job is given up only after a week,
+	unless home can recover it. The value must be the same on all nodes. Default: 120.
 
 # [GUESTS]
 
@@ -83,8 +76,7 @@ settings stay, and *systemctl status mosixd* shows the line.
 
 *classes* = _N_ ... | *all* | *none*
 	The classes of guests (see *--class* in *mosix-run*(1)) that may come to this node
-	automatically. List numbers from 0 to 7 and ranges such as _0-3_, separated by spaces or
-	commas; 0 means jobs without a class. Default: *all*.
+	automatically. List numbers from 0 to 7, or ranges such as _0-3_. Default: *all*.
 
 *owner_first* = *yes* | *no*
 	With *yes*, guests leave one at a time when the programs of this node's own users have to
@@ -94,14 +86,12 @@ settings stay, and *systemctl status mosixd* shows the line.
 # [USERS]
 
 *strict* and *allow* say who may start jobs on this node, or move them here. Root is always admitted, and an
-expired account never is. A user needs an account only at home.
+expired account never is.
 
 If a user is no longer admitted, running jobs go on and can come home; *mosixctl end-user* ends them. Waiting,
-parked and lost jobs do not start. A detached job of the queue or an *--on-end* command starts without the groups
-that its user has lost meanwhile.
-
-A change in /etc/passwd, /etc/shadow or /etc/group applies at once, and any other within a minute or at a
-reload. While the user database does not answer, its last answer applies.
+parked and lost jobs do not start. A change of an account applies within a minute, and while the user database
+does not answer, its last answer applies. A detached job of the queue or an *--on-end* command starts without the
+groups that its user has lost meanwhile.
 
 *strict* = *yes* | *no*
 	A new installation has *yes* in its file. Default: *no*. With *yes*:
@@ -112,8 +102,7 @@ reload. While the user database does not answer, its last answer applies.
 	- A job does not get a group from which its user has been removed. A parked or lost job that has
 	  such a group waits.
 	- A caller in a sandbox is refused, root too, because its job would be free of the sandbox.
-	  So a service that starts jobs must have no namespaces, root directory, system call filter,
-	  AppArmor or SELinux profile or no_new_privs beyond those of mosixd. Root needs all capabilities.
+	  That includes a service that has namespaces, a system call filter, or fewer privileges than mosixd.
 	- A user cannot undo root's *freeze* or *park*, move such a job, or raise a *priority* that root has set.
 
 *allow* = _USER_, *@*_GROUP_, ...
@@ -123,17 +112,14 @@ reload. While the user database does not answer, its last answer applies.
 
 The other settings limit the combined resource use of each user's jobs on this node, whatever their
 home. Root is exempt. A changed limit applies at a reload, but not to jobs that came while no limit was set.
-The limits need the *memory*, *pids* and *cpu* controllers of control groups v2; without them, the node
-refuses users' jobs.
+The limits need the *memory*, *pids* and *cpu* controllers of control groups.
 
 *memory* = _MIB_
 	Beyond this much memory, the kernel's OOM killer ends processes. Jobs under this limit get
-	no swap. If a user's jobs are in the swap when you set the limit, they keep it until all of them
-	have left the node. Default: 0 (no limit).
+	no swap, unless some of that user's were in the swap when you set it. Default: 0 (no limit).
 
 *processes* = _N_
-	The maximum number of processes and threads. Each job's *mosix-init* and *mosix-parent*
-	count too. Default: 0 (no limit).
+	The maximum number of processes and threads, including two of MOSIX in each job. Default: 0 (no limit).
 
 *cpus* = _PERCENT_
 	CPU time in percent of one CPU. Default: 0 (no limit).
@@ -143,25 +129,21 @@ refuses users' jobs.
 *binding* = *yes* | *no*
 	With *yes*, a job of the queue gets at most the CPU time of its *--cpus* on this node. If it has
 	declared *--memory*, it gets no more than that and no swap; beyond it, the kernel ends a process. A
-	reload applies this to running jobs. It needs the *cpu* and *memory* controllers of control groups v2.
-	Default: *no*.
+	reload applies this to running jobs. Default: *no*.
 
-	A job that is already larger than its *--memory* when it arrives, or at such a reload, gets
-	only the limit on CPU time. So does a job with *--spread*, and the processes that leave it get
-	no limit. *memory* in *[users]* still holds for them.
+	The limit on memory spares a job with *--spread*, and one that is already larger when it arrives or at the
+	reload. The processes that leave with *--spread* get neither limit.
 
 # [BALANCE]
 
 *enabled* = *yes* | *no*
-	Whether the daemon places and moves jobs according to their cost. With *no*, jobs start at
-	home unless the user requests otherwise, and no job leaves because of load. Jobs still leave
-	when memory runs out or the node is drained. *mosixctl balance off* has the same effect.
+	With *no*, jobs start at home unless their user chooses a node, and leave only when memory runs out or
+	the node is drained.
 	Default: *yes*.
 
 *home_threshold* = _LOAD_
 	New jobs stay at home while the load of this node is below this value. A load of 100 is one
-	busy process on one CPU of standard speed. A value below 100 keeps no job at home once all
-	cores are busy and only hyperthreads are free. Default: 50.
+	busy process on one CPU of standard speed. Default: 50.
 
 *residency* = _SECONDS_
 	The minimum time that a job stays on a node after it arrives, unless memory runs out or the
@@ -175,16 +157,12 @@ refuses users' jobs.
 	0, means 5 % of the memory, but at least 64 MiB.
 
 *memory_guard* = *yes* | *no*
-	With *yes*, a node that is about to run out of memory and swap freezes the jobs that grow.
-	They go on when there is room; if none comes free, the node has jobs parked. On a node that
-	thrashes, the jobs take turns in memory. With *no*, jobs still move away, but otherwise the
-	node thrashes, or the kernel's OOM killer ends one. Default: *yes*.
+	With *yes*, a node that is about to run out of memory and swap freezes or parks the jobs that grow, until
+	there is room. With *no*, it thrashes, or the kernel's OOM killer ends a job. Default: *yes*.
 
 *any_cpu* = *yes* | *no*
-	With *yes*, the jobs of this home may start on any kind of CPU, as if their users had given
-	*--on all*. Use it if all programs are built for the least CPU of the cluster. Balancing may then also move a
-	job to a CPU with more registers, from which it cannot come home. See DIFFERENT CPUS in
-	*mosix*(7). Default: *no*.
+	With *yes*, the jobs of this home may use any kind of CPU, as with *--on all*. Use it if all programs are
+	built for the least CPU of the cluster. See DIFFERENT CPUS in *mosix*(7). Default: *no*.
 
 # [MOVES]
 
@@ -194,8 +172,7 @@ refuses users' jobs.
 	home. Default: *yes*.
 
 *bandwidth* = _MBITS_
-	Limit the live copy to this many Mbit/s for each job that leaves this node. The limit counts
-	compressed bytes, and does not apply while the job is frozen. Default: 0 (no limit).
+	Limit the live copy to this many Mbit/s for each job that leaves this node. Default: 0 (no limit).
 
 *downtime* = _MILLISECONDS_
 	The live copy ends when the remaining changed memory can be sent in this time, or when it
@@ -205,11 +182,10 @@ refuses users' jobs.
 # [FILES]
 
 *guard_opens* = *yes* | *no*
-	Two programs corrupt a file if they map it on different nodes without locks. Where the
-	kernel cannot refuse such a mapping, *yes* refuses the open instead: while another node has
-	a file mapped, other than in a job that can come home, no program here can open it for
-	reading and writing (EPERM). The setting applies to files that other nodes open after it
-	takes effect; see MAPPINGS in *mosix-mfs*(8). Default: *no*.
+	With *yes*, programs here cannot open a file for reading and writing (EPERM) while another node has it
+	mapped, other than in a job that can come home. That protects the file on kernels that cannot refuse the
+	second mapping; see MAPPINGS in
+	*mosix-mfs*(8). It applies to files that other nodes open from then on. Default: *no*.
 
 *sealed_trees* = *yes* | *no*
 	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
@@ -217,22 +193,19 @@ refuses users' jobs.
 	prevents this. See "Files away from home" in *mosix*(7). Default: *yes*.
 
 *kernel_fixes* = *yes* | *no*
-	With *yes*, this node assumes that its kernel has the three fixes of FUSE that Linux 7.1.4
-	has, whatever its version says: for resent requests (CVE-2026-64265), for cached symbolic
-	links, and for the expiry of absent names. Ubuntu and RHEL keep the third number of the
-	version at 0; set this only if your vendor confirms all three fixes. Open files then survive
-	the death of *mosix-mfs*(8), from Linux 6.9 on, and jobs read files faster. If a fix is
-	missing, the node can crash, or programs can see wrong links and miss new files. A change
-	takes full effect at the next boot. Default: *no*.
+	With *yes*, this node assumes that its kernel has the three fixes of FUSE that Linux 7.1.4 has: for resent
+	requests (CVE-2026-64265), cached symbolic links, and the expiry of absent names. _doc/manual/versions.md_
+	says what they bring. Set it only if your vendor confirms all three, and reboot. If one is missing, the node
+	can crash, or programs can see wrong links and miss new files. Default: *no*.
 
 *own_nfs* = *yes* | *no*
 	With *yes*, a job of this node that starts on another node uses that node's own mount of
 	an NFS export, if both have it at the same path. That is faster, but the job and this node
 	are then two clients of NFS: each may miss the other's new files for up to a minute, and
-	they share no FIFOs or sockets there. If this node has such an export, each job that starts
-	elsewhere is locked there, as with *mosix-run -L*. If you unlock it and it moves, it uses this
-	node's mount, and may miss its own new files for as long. Jobs with
-	*--spread* and directories of an automounter's map are left out. Default: *no*.
+	they share no FIFOs or sockets there. If this node mounts such an export, every job that starts
+	elsewhere is locked there, as with
+	*mosix-run -L*. If you unlock and move it, it may miss its own new files for as long. The setting does not
+	apply to jobs with *--spread*, or to an automounter's directories. Default: *no*.
 
 # [NETWORK]
 
@@ -245,8 +218,7 @@ These settings apply to the jobs whose home is this node. See SERVERS in *mosix-
 	The IPv4 addresses for jobs with their own network; _LENGTH_ is from 8 to 29. The first
 	usable address is the _gateway_, at which the jobs reach this node. Choose a range that your
 	site does not use; all nodes may have the same one. A new range takes effect when no job
-	uses the old one. With *off*, such jobs cannot be started from this node, but those of other
-	homes can still run here. Default: _10.213.0.0/16_.
+	uses the old one. With *off*, this node cannot be the home of such jobs. Default: _10.213.0.0/16_.
 
 *agent_check* = _ADDRESS_:_PORT_ | *off*
 	Answer the agent checks of HAProxy on this IPv4 address and port, for example
@@ -273,7 +245,6 @@ The answer is one line:
 |  *down #*_REASON_
 :  the node is unreachable, there is no such node or job, or the question is invalid
 
-The answers never change a state that HAProxy's administrator has set, such as *maint* or *drain*.
 HAProxy multiplies a server's configured weight by the percentage:
 
 ```
@@ -295,7 +266,7 @@ backend web
 # [LOG]
 
 *level* = *error* | *warning* | *info* | *debug*
-	The least severe level to log. *err* and *warn* are accepted too. Default: *info*.
+	The least severe level to log; *err* and *warn* work too. Default: *info*.
 
 # SEE ALSO
 
