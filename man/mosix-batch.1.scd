@@ -17,8 +17,7 @@ mosix-batch --state done --output results --retry 2 jobs.txt
 
 *mosix-batch* puts each line of _FILE_ into the queue as a job, and waits until all have ended. A
 line starts when a node has a free CPU (see THE QUEUE in *mosix-run*(1)). Without _FILE_, or with
-*-*, it reads standard input. It skips empty lines and lines that begin with *#*. Lines may end in
-LF, CR LF or CR.
+*-*, it reads standard input. It skips empty lines and lines that begin with *#*.
 
 Each line runs with */bin/sh -c* in the current directory, and reads _/dev/null_. When it ends,
 *mosix-batch* prints its output in one piece, and reports a failure.
@@ -26,19 +25,13 @@ Each line runs with */bin/sh -c* in the current directory, and reads _/dev/null_
 After *^C*, no more lines start, and the running ones finish. A second *^C* or a SIGTERM sends them
 SIGTERM, and SIGKILL 5 seconds later. Jobs outlive *mosix-batch* only with *--detach*.
 
-Inside a job that itself came from the queue, the lines start at once unless you give *--queue*, or an
-option that implies it, such as *--cpus*. They could otherwise wait for the CPUs that this job holds.
+Inside a job that itself came from the queue, the lines start at once, unless you give *--queue* or an
+option that implies it.
 
 ## Scripts are refused
 
-The lines must not depend on each other. To run a script as one job, use *mosix-run -q -d bash*
-_FILE_. *mosix-batch* runs nothing if it finds:
-
-- a line that is not a complete command for */bin/sh*, such as the start of a loop;
-- a line that only prepares the shell, like *cd a*, *export X=1* or *module load gcc* (but
-  *cd a && ./run* is fine);
-- a line that needs a variable, the directory or the end of an earlier line;
-- options for another batch system, such as *#SBATCH*.
+The lines must not depend on each other. If they seem to, as after a lone *cd* or in a loop over several lines,
+*mosix-batch* runs nothing and names the line. To run a script as one job, use *mosix-run -q -d bash* _FILE_.
 
 # OPTIONS
 
@@ -46,8 +39,7 @@ _FILE_. *mosix-batch* runs nothing if it finds:
 	Run at most _N_ jobs at a time.
 
 *-r*, *--nodes* _NODES_
-	Use only these nodes, and wait for them. _NODES_ is as for *mosix-run --on*. It is never a
-	count: *--nodes 2* means node number 2.
+	Use only these nodes, and wait for them. _NODES_ is as for *mosix-run --on*. *2* means node number 2, not two nodes.
 
 *-k*, *--keep-order*
 	Print the output in the order of the lines.
@@ -115,8 +107,7 @@ xargs mosixctl wait --json <numbers     # how each one has ended
 ```
 
 With *--detach*, *mosix-batch* prints the jobs' numbers in the order of the lines, and exits once
-all are queued. The jobs are named after _FILE_. *--jobs*, *--keep-order*, *--fail-fast* and
-*--verbose* are refused, and four options change:
+all are queued. The jobs are named after _FILE_. Four options change:
 
 - *--output* writes standard error to _DIR_/_N_*.out* too. Without it, all output goes to
   mosix-_JOB_.out.
@@ -126,8 +117,7 @@ all are queued. The jobs are named after _FILE_. *--jobs*, *--keep-order*, *--fa
 - *--json* prints the counts *lines*, *queued* and *skipped*, an array *jobs* of objects with *line*
   and *job*, and an array *unconfirmed* of line numbers.
 
-If a line is refused, or after *^C*, the jobs so far stay in the queue. *mosix-batch* then lists
-which lines are queued, which are not, and which *mosixd* has not confirmed.
+If a line is refused, or after *^C*, the jobs so far stay in the queue, and *mosix-batch* lists them.
 
 # EXIT STATUS
 

@@ -22,9 +22,8 @@ remain after the job ends.
 A checkpoint is compressed and encrypted, except for its header, which names the command, its directory and the
 user.
 
-The obstacles to a move (see *mosix*(7)) also prevent a checkpoint, except for ordinary file locks. So does
-any connection to a program at home, such as a database. A job that
-is away from home cannot be saved to a file below _/mfs_. *mosix-spread*(7) covers the checkpoint of a family.
+Most obstacles to a move (see *mosix*(7)) also prevent a checkpoint. So does a connection to a program at home, such as a
+database. A job that is away cannot be saved below _/mfs_.
 
 If a periodic checkpoint fails, the job runs on and its earlier checkpoints stay. *mosixctl ps* then calls
 the job _unsaved_, and *mosixctl explain* says why.
@@ -34,18 +33,16 @@ it does not save a job that is ending.
 
 # RESTORING
 
-Only the job's user can restore it, and must still have the job's groups and the right to open its files. End the
-original job first; otherwise both jobs write to the same files.
+Only the job's user can restore it. End the original job first; otherwise both jobs write to the same files.
 
-A restore brings back the job's processes, memory, own _/dev/shm_, the deleted files that it has open, and its
-position in each open file. It tells you what it does to your other files, and names each that may be wrong. For a
-detached job, these lines go to the job's output and to *mosixctl explain*.
+A restore brings back the job's processes, memory, own _/dev/shm_, and its position in each open file. It tells you what
+it does to your files. For a detached job, these lines go to its output and to *mosixctl explain*.
 
 A job that was saved at home is restored there, unless you ask for other nodes or for the queue. Use *--node* if
-home lacks the memory. The node's CPU needs all features of those on which the job has run; see DIFFERENT CPUS in *mosix*(7).
+home lacks the memory.
 
-A job that had a terminal needs one again. If the job read from pipes, supply the same input from the
-beginning; the restore skips what the job has already read. A file on standard input goes on where it
+If the job read from pipes, supply the same input from the beginning;
+the restore skips what the job has already read. A file on standard input goes on where it
 was. The job gets its new standard output as a pipe, so a program that seeks in its output, as *zip*(1) does,
 needs *--same-output*.
 
@@ -83,7 +80,7 @@ A restored job repeats all that it did after the checkpoint. So the restore cuts
 its files since, and keeps that part beside each file as _.NAME.later-N_. This covers standard output and error if
 you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
 
-A warning names the files and directories that the job has created since. *--roll-back* renames them
+*--roll-back* also renames the files and directories that the job has created since
 to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished. No restore can undo a removal
 or a rename by the job. Files that you have moved away stay as they are.
 

@@ -10,14 +10,10 @@ For each move, *mosix-guest*(8) starts one *mosix-ckpt* on the source node and o
 destination node. Do not run it by hand. Each of the two controls one *criu*(8) process, and they
 talk over an encrypted connection.
 
-For a checkpoint or a restore, *mosix-store*(8) takes the place of the other node.
-
 Killing *mosix-ckpt* or *criu* does not harm the job. It continues on one of the two nodes.
 The exception is a process in which *criu* is running code at the source; it may die.
 
-*mosix-ckpt* searches for *criu* in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_. It
-preloads libraries into *criu* and *tar*(1), which make them use the job's files with the rights of
-the job's user. If one of them does not load its library, no job is saved or restored.
+*mosix-ckpt* searches for *criu* in _/usr/local/sbin_, _/usr/sbin_, _/usr/bin_ and _/sbin_.
 
 # SEE ALSO
 

@@ -71,7 +71,7 @@ instead of 0.
 # LOCKS
 
 Both *flock*(2) and *fcntl*(2) locks on files exclude processes on all nodes. A lock on a directory holds
-only on one node, so a job comes home to take one. You get a warning if it cannot come.
+only on one node, so a job comes home to take one.
 
 A client loses its locks if its connection is broken for a minute, or if *mosix-mfsd* dies. It then takes them again.
 If another process holds one by then, all further operations on that open file fail with "Input/output error".

@@ -16,10 +16,8 @@ restricts or widens the access to one directory tree:
 	_path_ _nodes_ _access_
 
 _path_
-	An absolute path without symbolic links. Put it in double quotes if it contains blanks. A
-	final slash or _/\*_ changes nothing; other wildcards are not expanded. If the path does not
-	exist as written, *mosixctl config check* and the log warn of it, and the line applies once
-	the path appears.
+	An absolute path without symbolic links. Put it in double quotes if it contains blanks. Wildcards
+	are not expanded.
 
 _nodes_
 	A comma-separated list of node numbers, names from *mosix.map*(5) and ranges such as *5-9*.
@@ -32,23 +30,18 @@ _access_
 For a given file and node, the matching line with the longest path applies. If several lines have
 that path, the last one applies. A # starts a comment. The file can have up to 256 lines.
 
-*mosixctl config check* checks the file, and *systemctl reload mosixd* applies it. If the file
-contains an error, a reload keeps the old rules, and *mosixd*(8) refuses to start.
+*mosixctl config check* checks the file, and *systemctl reload mosixd* applies it.
 
-Files that are already open stay usable, although *fstat*(2) may fail in a tree that is now hidden.
-If *mosix-mfsd*(8) restarts, or a node is cut off for more than a minute, the node must open its
-files again, and the present rules apply. A file that they forbid then fails with "Stale file
-handle". So may a file that was renamed while it was open.
+Files that are already open stay usable, although *fstat*(2) may fail. After a restart of *mosix-mfsd*(8), or a
+minute without a link, those that are now forbidden or were renamed fail with "Stale file handle".
 
 # NOTES
 
 The rules for a node also bind the jobs whose home it is, wherever they run, even on this node. A
 job on a third node has only the access that both its home and that node have.
 
-A job whose home lists a directory in *same_trees* (*mosixd.conf*(5)) normally uses the directory of
-the node where it runs. If that node makes all of it read-only for the home, the job cannot write to
-it there. If the node restricts it in any other way, the job uses its home's directory instead. The
-rules at the time of the job's start or arrival decide this.
+If a node makes a directory in *same_trees* (*mosixd.conf*(5)) read-only for a home, that home's jobs cannot write to
+it there. If it restricts the directory in any other way, they use their home's instead.
 
 The rules also apply to this node's own jobs while they run on other nodes. A job cannot run on a
 node that may not read _/usr_ or _/etc_. A job that writes to a tree cannot move to a node for which

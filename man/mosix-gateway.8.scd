@@ -11,28 +11,21 @@ mosix-gateway - connect the networks of jobs to the network of their home
 # DESCRIPTION
 
 *mosixd*(8) runs *mosix-gateway* on the home of jobs that have their own network (see SERVERS in
-*mosix-run*(1)): before the first such job starts, whenever the published ports or their weights
-change, and every 30 seconds while such jobs exist. Run it by hand only with *--remove*.
-
-A node that has never been the home of such a job is not changed.
+*mosix-run*(1)). It changes no other node. Run it by hand only with *--remove*.
 
 # CHANGES TO THE HOST
 
 These changes outlive the jobs and *mosixd*, but not a reboot.
 
 Device _mosix0_
-	A TUN device with the gateway's IPv4 and IPv6 addresses and the route to the pool (see
-	_pool_ in *mosixd.conf*(5)). Its _route_localnet_ is on, so that clients at 127.0.0.1 reach
-	published ports. A route to ::1 in the table _local_ does the same for IPv6. It claims a
-	speed of 1 Mbit/s, so that MPI libraries prefer the real devices.
+	A TUN device with the gateway's addresses and the route to the _pool_ of *mosixd.conf*(5). Its
+	_route_localnet_ is on, and the table _local_ gets a route to ::1, so that clients on loopback reach
+	published ports.
 
 nftables table _inet mosix_
 	Leads published ports to jobs, and gives the jobs' outgoing connections the address of this
 	node. It keeps jobs away from this node's loopback addresses, except for the ports of
-	*mosix-run --home-port*, and other machines away from ports that are not published. It leads
-	a job's TCP connection to a closed port of this node back to the job. Each run replaces the
-	rules of this table, and makes the kernel forget UDP flows and unanswered TCP connections that
-	lead to the wrong job.
+	*mosix-run --home-port*, and other machines away from ports that are not published. It is rewritten every 30 seconds.
 
 Forwarding
 	_net.ipv4.ip_forward_ and _net.ipv6.conf.all.forwarding_ are switched on.
@@ -45,29 +38,18 @@ nftables table _inet mosix_guard_
 	restores it.
 
 _nf_conntrack_tcp_timeout_close_wait_
-	A connection that one end has shut down for writing would break after 60 seconds of
-	silence. The table _inet mosix_ gives the jobs' connections the timeout of an open
-	connection instead. Only on a kernel without _CONFIG_NF_CONNTRACK_TIMEOUT_ is this setting
-	raised to _nf_conntrack_tcp_timeout_established_, for all connections of the node.
+	On a kernel without _CONFIG_NF_CONNTRACK_TIMEOUT_, this is raised to the timeout of an established connection.
 
 _accept_ra_
-	If IPv6 forwarding was off, each device's _accept_ra_ changes from 1 to 2. The node would
-	otherwise ignore router advertisements and lose its IPv6 route.
+	If IPv6 forwarding was off, each device's _accept_ra_ changes from 1 to 2. The node thus keeps its IPv6 route.
 
 # SOURCE PORTS
 
-A job can bind any port in its own network, but NFS and other servers take a port below 1024 as
-proof of root. So a job's outgoing TCP or UDP flow keeps its source port only if the job publishes
-that port of its home, or if the port is none of these:
+NFS and other servers take a port below 1024 as proof of root. So a job's outgoing TCP or UDP flow gets another source
+port if its own is privileged, published by another job, or used by a server of this node. That holds for root too, but
+not for a port that the job publishes. SCTP, DCCP and UDP-Lite packets from such a port are dropped.
 
-- a port below 1024, or below _net.ipv4.ip_unprivileged_port_start_ if that is higher;
-- a port that another job publishes;
-- a port at which a program of this node was waiting for clients during the last run.
-
-Otherwise the flow gets another port. This holds for the jobs of root too. Servers on this node see
-the job's own address, or 127.0.0.1 with *--home-port*, and never a port below 1024. SCTP, DCCP and
-UDP-Lite packets from such a port are dropped. A job that connects to another job's own address keeps
-its port.
+Servers on this node see the job's own address, or 127.0.0.1 with *--home-port*.
 
 # FIREWALLS
 

@@ -21,8 +21,7 @@ need no changes. Output, files and exit status are those of plain make.
 What a recipe starts in the background runs on after make has ended. It stays in the job, where
 *kill*(1) from outside does not reach it: find it with *mosixctl ps*, and end it with *mosixctl kill*.
 
-If no job can start, *mosix-make* says why and runs plain make. That happens, for example, while
-*mosixd* is down, or in a sandbox with its own mounts.
+If no job can start, *mosix-make* says why and runs plain make.
 
 No program can gain privileges in a job. If a recipe uses *sudo* or another set-user-ID program,
 run that target with *--local* or with plain make.
@@ -32,9 +31,7 @@ run that target with *--local* or with plain make.
 These options must come before the arguments for make. *--* marks their end.
 
 *--nodes* _NODES_
-	Send programs only to these nodes. _NODES_ is as for *mosix-run --on*. Without this option,
-	they go only to CPUs with the same instructions as this node's, so that *-march=native* builds
-	for this node.
+	Send programs only to these nodes. _NODES_ is as for *mosix-run --on*.
 
 *--local* _PATTERN_
 	Run plain make on this node, because the lines that match _PATTERN_ cannot run in a job. All
@@ -52,8 +49,7 @@ These options must come before the arguments for make. *--* marks their end.
 # EXIT STATUS
 
 *mosix-make* exits with the status of make. It exits with 125 if an option or the name of a node is
-wrong, and with 126 or 127 if make cannot be executed or found. If a node dies, make sees the
-programs on that node as killed by SIGKILL.
+wrong, and with 126 or 127 if make cannot be executed or found.
 
 # SEE ALSO
 

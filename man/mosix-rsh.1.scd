@@ -12,7 +12,7 @@ mosix-rsh - run a shell command on another node, as a launcher for MPI
 
 *mosix-rsh* joins the words of _COMMAND_, as *rsh* and *ssh* do, and runs them with _/bin/sh_ on
 _NODE_. The command has the caller's files, environment, directory and umask, but the host name and
-network of _NODE_. So MPI need be installed only on the job's home. If *SHELL* names *csh* or *tcsh*,
+network of _NODE_. If *SHELL* names *csh* or *tcsh*,
 the command finds _/bin/sh_ there instead.
 
 With *-n*, the command reads no input. *mosix-rsh* accepts and ignores these options of *ssh*:
@@ -21,12 +21,9 @@ With *-n*, the command reads no input. *mosix-rsh* accepts and ignores these opt
 ## In a job with --nodes
 
 A job of *mosix-run --nodes* runs on its first node, and has a _part_ on each of the others. The
-command runs in the part on _NODE_: it has that part's CPUs, GPUs and scratch folder, and the part's
-values of *CUDA_VISIBLE_DEVICES*, *CUDA_DEVICE_ORDER*, *ROCR_VISIBLE_DEVICES*, *MOSIX_GPUS* and
-*TMPDIR*. On the caller's own node, the command runs directly.
+command runs in the part on _NODE_, with that part's CPUs, GPUs and scratch folder, and the variables that name them.
 
-_NODE_ is the name, host name or address of one of the job's nodes. The job's _/etc/hosts_ leads
-these names to the addresses that MOSIX uses. A command in a part can reach the other parts, but not
+_NODE_ is the name, host name or address of one of the job's nodes. A command in a part can reach the other parts, but not
 the first node.
 
 *mosix-rsh* passes the three standard streams, and sends SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1
@@ -35,8 +32,6 @@ Daemons that the command has left run on until the job ends. If *mosix-rsh* is k
 are all processes of the command.
 
 Firewalls must pass the TCP ports 21000 to 21999 between the nodes, besides those that MPI uses.
-*mosix-rsh* waits two minutes for a part to answer. It uses TLS with a key that only the job has,
-and a restart of *mosixd* does not disturb it.
 
 ## Outside of a job
 
@@ -47,7 +42,7 @@ processes have ended. It does not wait in the queue, and reserves no CPUs.
 
 In a job with *--nodes*, a plain *mpirun* of Open MPI 4, Open MPI 5 or MPICH starts one rank for
 each of the job's CPUs. In a queued job with one node, it does so if *--cpus* is above 1, or if the
-job is submitted with a variable of Slurm. MPI never launches through *srun*. Open MPI pins no ranks
+job is submitted with a variable of Slurm. Open MPI pins no ranks
 to cores, because jobs share their nodes; give it *--bind-to core* if your job has whole nodes.
 
 With *--nodes*, even *--nodes 1*, *OMP_NUM_THREADS* is 1 unless you have set it. Without that
@@ -66,8 +61,6 @@ threads.
 *MOSIX_DEFAULTS*
 	The variables that MOSIX has set for MPI, such as *OMPI_MCA_plm_rsh_agent* and
 	*HYDRA_HOST_FILE*. MOSIX leaves those that you have set, and options of *mpirun* override them.
-	A job that the job submits does not inherit them. *OMP_NUM_THREADS* is among them if MOSIX has
-	set it.
 
 # EXIT STATUS
 

@@ -71,9 +71,8 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 ## Run for days
 
 *-d*, *--detach*
-	Print the job's number and exit. The job gets no input, and you may log out. *mosixctl wait*
-	shows how it ends. Its output is dropped, unless it has *--output* or *--queue*.
-	A job that runs on another node survives a reboot of this one.
+	Print the job's number and exit. The job gets no input, and you may log out. Its output is dropped, unless it
+	has *--output* or *--queue*. *mosixctl wait* shows how it ends.
 
 *-o*, *--output* _FILE_
 	With *--detach*: empty _FILE_, and write the job's standard output and standard error to
@@ -92,8 +91,8 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 By default a job starts at home if the load there is low, and otherwise on the node where it costs least.
 
 *-h*, *--home*
-	Run the job at home and keep it there. It shares the System V IPC of its home, as X11 programs
-	need, unless it has *--checkpoint-every* or *--own-ipc*.
+	Run the job at home and keep it there. It shares the System V IPC of its home,
+	unless it has *--checkpoint-every* or *--own-ipc*.
 
 *-n*, *--node* _NODE_
 	Start the job on _NODE_, which is *home* or a number, name or address.
@@ -248,7 +247,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	Switch off the _tether_, which sends some of the job's system calls to its home. The job then uses the
 	loopback and unix sockets of whichever node it runs on, and can signal only
 	its own processes. A move then resets its CPU clocks, and changes the device and inode numbers of its
-	files. A program that installs a *seccomp*(2) listener needs this option, and gets EBUSY otherwise.
+	files. A program that installs a *seccomp*(2) listener needs this option.
 
 *--own-ipc*
 	With *--home*: give the job its own System V IPC, as other jobs have. A checkpoint can hold only that.
@@ -327,11 +326,7 @@ An array has at most 200,000 tasks, with indexes up to 4,000,000.
 
 ## Several nodes
 
-```
-mosix-run --nodes 3 --cpus 8 mpirun ./a.out
-```
-
-The program starts on one of the nodes, once the job has them all. It reaches the others with
+With *--nodes*, the program starts on one of the nodes, once the job has them all. It reaches the others with
 *mosix-rsh*(1), which Open MPI and MPICH use by themselves. If one of the nodes dies, the whole job is lost.
 
 While the job waits, the queue keeps nodes free for it. Give your jobs a *--time-limit*, so that short
@@ -366,7 +361,7 @@ $(cat pidfile)* works at home. This does not hold for a detached or restored job
 The job ends with the program. Processes that the program leaves running are killed a second later, with a
 message, unless you give *--wait-all*. After a SIGTERM to the job they get that signal, and ten seconds.
 
-*mosix-run* passes signals on to the job, so Ctrl-C, Ctrl-Z, *timeout*(1) and *nohup*(1) work. If *mosix-run* is
+*mosix-run* passes signals on to the job, so Ctrl-C, *timeout*(1) and *nohup*(1) work. If *mosix-run* is
 killed or stopped, so is the job.
 
 Apptainer runs in any job. Rootless Podman runs in none, because *newuidmap*(1) gains no rights there.
@@ -405,8 +400,7 @@ mosix-run --home-port 5432 psql -h localhost -f long.sql
 mosix-run --replicas 4 -p 8080:80 ./server
 ```
 
-A server must stay in the foreground, unless you give *--wait-all*. If clients get no answer, see
-FIREWALLS in *mosix-gateway*(8), and "Listens only on 127.0.0.1 or ::1" in *mosix*(7).
+A server must stay in the foreground, unless you give *--wait-all*. *mosix*(7) has the limits.
 
 ## Replicas
 

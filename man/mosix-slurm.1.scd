@@ -21,8 +21,7 @@ differ from Slurm's; _doc/manual/slurm.md_ is an introduction.
 
 *--help* lists the options that a command has. A command warns of an option that would only tune the
 job or send mail, and refuses any other by name. *--account*, *--comment* and *--wckey* are labels,
-which MOSIX accepts and does not keep. There is one cluster with one partition, _mosix_. *squeue*, *sacct* and
-*scancel* take any name for the cluster, and *squeue* any for the partition.
+which MOSIX accepts and does not keep. There is one cluster with one partition, _mosix_.
 
 The job _HOME_._SEQ_ has the ID _SEQ_ × 1000 + _HOME_, so job 2.17 is 17002 on every node. Nodes above 999
 cannot submit. Task 3 of that job's array is 17002_3, and also has an ID of its own.
@@ -30,8 +29,7 @@ cannot submit. Task 3 of that job's array is 17002_3, and also has an ID of its 
 # SBATCH
 
 The job carries a copy of the script, of at most 1 MiB. _$0_ names that copy, on the job's first node.
-It is in memory, so a program that resolves the links in _$0_, as *realpath* does, finds no file. *sbatch*
-warns of *#PBS* and *#BSUB* lines, and does not read them.
+It is in memory, so a program that resolves the links in _$0_, as *realpath* does, finds no file.
 
 Options on the command line override variables, which override the *#SBATCH* lines. *sbatch* reads only
 *SBATCH_ACCOUNT*, *\_ARRAY_INX*, *\_CONSTRAINT*, *\_CPUS_PER_GPU*, *\_ERROR*, *\_EXCLUSIVE*, *\_EXPORT*,
@@ -39,7 +37,7 @@ Options on the command line override variables, which override the *#SBATCH* lin
 *\_MEM_PER_GPU*, *\_MEM_PER_NODE*, *\_NO_REQUEUE*, *\_OPEN_MODE*, *\_OUTPUT*, *\_PARTITION*,
 *\_REQUEUE*, *\_SIGNAL*, *\_TIMELIMIT* and *\_WAIT*.
 
-A job with one task can move and be parked. It has its home's host name wherever it runs, also in
+A job with one task has its home's host name wherever it runs, also in
 *SLURM_JOB_NODELIST*, but it listens on the node where it is. A job is _resident_ (see *mosix-run*(1))
 if it has several tasks, GPUs, *--nodelist*, *--exclusive* or *--constraint=resident*. No job runs on a
 node that has joined the cluster after its submission.
@@ -56,8 +54,7 @@ node that has joined the cluster after its submission.
 	The job takes all CPUs of its nodes. If their sizes differ, it uses only those of the most common size.
 
 *--mem*, *--mem-per-cpu*, *--mem-per-gpu*
-	These reserve memory, as *mosix-run --memory* does. 0 reserves none. They exclude each other, even
-	if one is in the script and one on the command line.
+	These reserve memory, as *mosix-run --memory* does.
 
 *--gres=gpu*[:_MODEL_][:_N_], *--gpus*, *--gpus-per-node*, *--gpus-per-task*
 	Each node gives the job the same number of GPUs, and each task sees all of them.
@@ -78,9 +75,6 @@ node that has joined the cluster after its submission.
 *--wait*
 	For an array, *sbatch* exits as the first task that has failed.
 
-As in Slurm, a script or task makes the folder that *TMPDIR* names. If that fails, or the variable is
-unset, *TMPDIR* is _/tmp_.
-
 At the time limit, all processes get SIGTERM, and SIGKILL 10 seconds later; after *scancel* they have
 30 seconds. Once the script has ended, the others have only about 10. To give a program all 30, let
 the script *exec* it, or trap SIGTERM and *wait*.
@@ -88,14 +82,11 @@ the script *exec* it, or trap SIGTERM and *wait*.
 # SRUN
 
 Inside a job, *srun* runs a step on the job's nodes, and waits while other steps hold the CPUs. Only
-the first task gets standard input. A step has the memory, GPUs and time of its job. *--label* excludes
-*--output* and *--error*. These two and *--input* name files, not tasks. Outside of a job, *srun* waits
+the first task gets standard input. A step has the memory, GPUs and time of its job. Outside of a job, *srun* waits
 in the queue for a job of its own, which ends with it. *--pty* runs one task.
 
-*srun* has no PMI, so start programs with MPI by *mpirun*. It refuses several tasks if one of the
-command's first eight words is a program with MPI, or a script that imports mpi4py; *--mpi=none*
-overrides that. It cannot see MPI in a program that another script starts. MPICH then fails, and Open MPI
-warns that it starts singletons.
+*srun* has no PMI, so start programs with MPI by *mpirun*. It refuses a program in which it finds MPI, but
+cannot see one that a script starts. MPICH then fails, and Open MPI warns that it starts singletons.
 
 # SQUEUE AND SACCT
 
@@ -103,8 +94,7 @@ You see your own jobs of the queue; root sees everybody's. A parked or frozen jo
 *squeue --states* knows a job for five minutes after its end.
 
 If a node is down, the commands say that the jobs submitted there are missing. They then exit with 1 if
-the list is empty, which stops batchtools. If the node is gone for good, root can remove it with
-*mosixctl leave* _NODE_.
+the list is empty, which stops batchtools.
 
 *sacct* has no lines for steps. It lists your last 1,000 successes and 1,000 failures of each node, for a
 week. Of older jobs in that week, and of ended jobs of *srun*, only *--jobs* finds the state. An ended job
@@ -117,11 +107,9 @@ and WorkDir. A name has at most 255 bytes.
 
 # SCANCEL, SINFO AND SCONTROL
 
-*scancel --signal* reaches only the script, so it needs *--batch*, except for SIGKILL. *scancel* fails
-if a node whose jobs it looks for is down, and without *--quiet* if you have no job with one of the IDs.
+*scancel --signal* reaches only the script, so it needs *--batch*, except for SIGKILL.
 
 *sinfo* calls a closed node _draining_ until no job runs there or has its home there, and then _drained_.
-
 *sinfo --format* has the letters *acCDefFGlmnNPRtT*.
 
 *scontrol show job* prints _Command_, the script's path at its submission, only inside that job.

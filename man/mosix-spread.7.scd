@@ -79,35 +79,20 @@ A running process leaves when it has computed for a moment. That covers subshell
 Python's *multiprocessing*, *concurrent.futures* and *joblib*. It pays for work of several seconds, so workers
 with tiny tasks stay at home.
 
-A process also stays at home if it:
-
-- is the job's first process, or an interactive program in the foreground;
-- has a connection to another machine, a device, or a POSIX lock, as SQLite has in WAL mode;
-- shares memory, as with *multiprocessing.Value*, or may hold a System V semaphore;
-- listens at a unix socket, as Python's fork server does, or passes descriptors to others;
-- has more than 200 sockets or 250 other descriptors, as in a pool of more than 370 forked workers;
-- has its own namespaces, seccomp filter or set of CPUs, real-time priority, or tight resource limits.
+The job's first process stays at home, and so does an interactive program in the foreground. Any other process stays if
+it has something that cannot leave, such as a connection to another machine, a POSIX lock, or shared memory.
 
 A child keeps its pipes, its inherited files, and its connections within home. So R's *makeCluster*, dask,
 Julia's workers and Python's *Manager* work as they are. All their data pass through home.
 
-A child comes home when it spends more time exchanging data than computing,
-or needs something that only home can give. Examples
-are System V IPC, named pipes, UDP on localhost, and a mapped file that somebody writes. It leaves again when the
-reason has gone. If it cannot come, *mosix-run* says why, and the call may wait.
+A child comes home when it spends more time exchanging data than computing, or needs something that only home can give,
+such as a named pipe. It leaves again when the reason has gone.
 
-A child that starts several busy processes spreads in turn, so *make -j* works below a script that has left.
+A child that starts several busy processes spreads in turn.
 
 # WHAT MOSIX TELLS YOU
 
-If workers cannot leave although another node has a free CPU, *mosix-run* prints the reason and the remedy:
-
-```
-mosix-run: python3 waits at home beside 3 idle nodes, because it
-has a UDP socket (descriptor 5) open; close it in the workers, or
-open it after they have started
-```
-
+If workers cannot leave although another node has a free CPU, *mosix-run* prints the reason and the remedy.
 *mosixctl explain* counts the processes that could not leave or had to come back, by program and reason.
 *mosix-run -v* ends with the family's CPU time by node.
 
@@ -131,12 +116,10 @@ of any member takes all of them back to the last checkpoint, or ends them if the
 Each child goes to a file _FILE_*.child-*_ID_, and the family stands still until those are on disk. Copy them
 together with _FILE_. The next checkpoint to _FILE_ deletes them, except those that a copy such as _FILE_.bak needs.
 
-A family cannot be saved while a command of MOSIX runs inside it, or with more than 512 children. Neither can it
-while two members share a deleted file, a named pipe or a writable mapping. The refusal names the cause.
+A family cannot be saved while a command of MOSIX runs inside it, or with more than 512 children.
 
 End the original job first, because a restore resets the Python semaphores that it still uses. Other files in
-_/dev/shm_ are reset only with *--roll-back*, and System V semaphores and message queues never. A family that
-was restored with *--same-output* needs that option from then on.
+_/dev/shm_ are reset only with *--roll-back*, and System V semaphores and message queues never.
 
 # LIMITS
 
@@ -149,10 +132,9 @@ was restored with *--same-output* needs that option from then on.
 - On a node with other CPUs than home, _/proc/stat_ stands still, and _/sys_ shows no caches.
   *sched_getcpu*(3) and *nproc --all* include the CPUs of a larger node.
 - A child's output to a pipe may arrive after its later changes to files. It always arrives before its exit.
-- A child may miss a brief write to a file that it has mapped (see *mosix-consistency*(7)).
+- A child may miss a brief write to a file that it has mapped.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.
-- A node gets no processes if *mosix-exports*(5) withholds _/dev/shm_ from it.
 
 _doc/families.md_ lists rarer differences from a plain run.
 

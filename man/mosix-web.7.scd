@@ -42,9 +42,6 @@ can kill your jobs. So paste it into the browser: other users can read a browser
 *Manual*
 	These man pages. A browser can also open _/usr/share/mosix/web/man/index.html_.
 
-The page asks *mosixd* once a second, less often in a large cluster, and never while its tab is
-hidden. If no answer comes, the page turns grey, says why, and keeps trying.
-
 # SEE ALSO
 
 *mosixctl*(1), *mosix*(7)

@@ -14,8 +14,7 @@ The optional map gives machines fixed node numbers and names. A machine that it 
 _seeds_ (*mosixd.conf*(5)) instead. *mosixctl init* and *mosixctl join* make a cluster with seeds
 only, and a cluster may have both kinds of node.
 
-All nodes that have a map must have the same one. *mosixctl join* copies it to a machine that has
-none. Each line describes one or more nodes:
+All nodes that have a map must have the same one. Each line describes one or more nodes:
 
 	_number_ _address_ _count_ [_name_]
 
@@ -25,9 +24,8 @@ _number_
 
 _address_
 	The node's IPv4 address, or a host name from _/etc/hosts_. Nodes identify each other by this
-	address and refuse connections from any other. In _/etc/hosts_, a machine's own name may map
-	to 127.0.1.1, as it does on Debian. The names of the other nodes must map to addresses at
-	which they are reachable.
+	address and refuse connections from any other. In _/etc/hosts_, only a machine's own name may
+	map to 127.0.1.1.
 
 _count_
 	The number of nodes that the line describes. They have consecutive numbers and addresses.
@@ -39,15 +37,10 @@ _name_
 
 A range may replace _number_ and _count_: *3-5 192.168.1.13 n* is the same as *3 192.168.1.13 3 n*.
 
-A *#* starts a comment. Numbers, addresses and names must each be unique. The maximum file size is
-16 MiB.
+A *#* starts a comment. A name consists of letters, digits, dots, hyphens and underscores, and its case does not
+matter. It must not look like a number, a range or an address, or be *home*, *all*, *on* or *off*.
 
-A name consists of up to 63 letters (a to z), digits, dots, hyphens and underscores, and starts with
-a letter, digit or underscore. Names are case-insensitive. A name must not be a word that commands
-interpret differently: a number, a range such as _3-5_, an address, *home*, *all*, *on* or *off*.
-
-After a change, run *systemctl reload mosixd* on every node; after an error the old map stays. The
-daemon connects to new nodes at once, and ignores removed ones until the map lists them again.
+After a change, run *systemctl reload mosixd* on every node; after an error the old map stays.
 
 # EXAMPLE
 
