@@ -253,7 +253,9 @@ static void expect_end(struct chan *c, const char *who, unsigned int number)
 	int r;
 
 	while ((r = chan_recv(c, &f, STEP_MS)) > 0)
-		if (f.type > MOSIX__MSG_TYPE__MSG_PING && f.type != MOSIX__MSG_TYPE__MSG_GUEST_LIST)
+		if (f.type > MOSIX__MSG_TYPE__MSG_PING &&
+		    f.type != MOSIX__MSG_TYPE__MSG_GUEST_LIST &&
+		    f.type != MOSIX__MSG_TYPE__MSG_MOUNT_RULES)
 			die("%s %u was answered by %s", who, number, message_name(f.type));
 	if (r == -ETIMEDOUT)
 		die("%s %u did not end the connection", who, number);
