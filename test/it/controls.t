@@ -122,7 +122,7 @@ step "a corrupt controls file does no harm" bad_file
 
 locks() {
 	local id
-	counting locks
+	counting locks -n n1
 	id=$(job_id locks)
 	ctl_as alice lock "$id"
 	assert_match "$(ctl migrate "$id" n2 2>&1)" "locked"
