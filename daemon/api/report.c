@@ -108,6 +108,10 @@ static void fill_node(struct node_row *w, struct node *n)
 		load_copy(&w->load, &n->load);
 	if (n->peer)
 		load_copy_queue(&w->load, &n->load);
+	/* A link tells of a drain at once, so a script sees the effect of its last command. */
+	if (n->peer && n->load_usec)
+		w->load.flags = (w->load.flags & ~(uint32_t)NODE_DRAINING) |
+				(n->load.flags & NODE_DRAINING);
 	if (known || w->row.up)
 		w->row.load = &w->load;
 	(void)gossip_io_state(n, &w->row.incarnation);

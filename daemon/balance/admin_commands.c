@@ -17,6 +17,7 @@
 #include "daemon/balance/admin_priv.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/copies/usage.h"
@@ -129,6 +130,10 @@ static void apply_flags(struct mosixd *d, const bool *changed)
 	balancer_decide_soon(d);
 	if (changed == &d->admin.stay)
 		jobs_send_settings(d);
+	/* Neither copies_drain_refuses() nor a script that lists the nodes can wait for gossip. */
+	for (struct node *n = changed == &d->admin.drain ? nodes_first(d) : NULL; n; n = n->hh.next)
+		if (n->peer)
+			advertised_load_send(d, n->number);
 }
 
 static void ignore_result(void *unused, int r)

@@ -76,8 +76,8 @@ static uint32_t find_newcomer(struct mosixd *d, const Mosix__JobStart *m)
 static int fall_back(struct mosixd *d, const Mosix__JobStart *m, uint32_t *ret,
 		     struct balance_decision *ret_decision, struct err *e)
 {
-	const bool at_home =
-		!d->admin.drain && (job_spec_allows(m->spec, d->config.self) || m->or_home);
+	const bool at_home = !copies_drain_refuses(d, d->config.self, m->spec, 0) &&
+			     (job_spec_allows(m->spec, d->config.self) || m->or_home);
 
 	*ret = ret_decision->to = at_home ? d->config.self : find_newcomer(d, m);
 	if (*ret)

@@ -156,8 +156,16 @@ void copy_leave(struct copy *c);
 
 /* True if a message of @home about a new copy of user @uid must wait (daemon/base/admission.h). */
 bool copies_await_admission(struct mosixd *d, uint32_t home, uint32_t uid);
+/*
+ * True if this node's drain keeps out the job @s, which comes from the node @source, or 0 if it is
+ * new. A drained home still takes a job that may need it and that holds up a drain wherever it is:
+ * a child, whose parent cannot leave, and a job on another drained node.
+ */
+bool copies_drain_refuses(struct mosixd *d, uint32_t home, const Mosix__JobSpec *s,
+			  uint32_t source);
 /* Returns 0 if this node may take such a copy, else a negative errno with @e set. */
-int copies_check_room(struct mosixd *d, uint32_t home, uint32_t uid, struct err *e);
+int copies_check_room(struct mosixd *d, uint32_t home, const Mosix__JobSpec *s, uint32_t source,
+		      struct err *e);
 
 /* dead_home.c */
 

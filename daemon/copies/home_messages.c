@@ -43,11 +43,20 @@ bool copies_await_admission(struct mosixd *d, uint32_t home, uint32_t uid)
 	return home != d->config.self && admission_is_pending(d, uid);
 }
 
-int copies_check_room(struct mosixd *d, uint32_t home, uint32_t uid, struct err *e)
+bool copies_drain_refuses(struct mosixd *d, uint32_t home, const Mosix__JobSpec *s, uint32_t source)
+{
+	const struct node *from = nodes_find(d, source);
+	const bool holds_up_drain = s->parent || (from && from->load.flags & NODE_DRAINING);
+
+	return d->admin.drain && !(home == d->config.self && holds_up_drain);
+}
+
+int copies_check_room(struct mosixd *d, uint32_t home, const Mosix__JobSpec *s, uint32_t source,
+		      struct err *e)
 {
 	uint32_t max = d->config.conf.guests_max;
 
-	if (d->admin.drain)
+	if (copies_drain_refuses(d, home, s, source))
 		return err_set(e, -EAGAIN, "%s is being drained (mosixctl undrain)",
 			       node_title(d, d->config.self));
 	if (home == d->config.self)
@@ -63,7 +72,7 @@ int copies_check_room(struct mosixd *d, uint32_t home, uint32_t uid, struct err 
 			       "%s has reached its limit for jobs of other nodes ([guests] max is "
 			       "%u)",
 			       node_title(d, d->config.self), max);
-	return admission_check(d, uid, false, e);
+	return admission_check(d, s->uid, false, e);
 }
 
 static void refuse_start(struct mosixd *d, uint32_t home, const Mosix__GuestStart *m, int r,
@@ -129,7 +138,7 @@ int copies_on_start(struct mosixd *d, uint32_t from, Mosix__GuestStart *m)
 	if (m->grant || (m->spec->queue && m->spec->queue->gpus))
 		r = ASK(d, take_room, d, from, m->spec, m->grant, &e);
 	if (r == 0)
-		r = copies_check_room(d, from, m->spec->uid, &e);
+		r = copies_check_room(d, from, m->spec, 0, &e);
 	if (r == 0 && m->placed)
 		r = check_admission(d, from, m, &e);
 	if (r == 0)

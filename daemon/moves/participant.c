@@ -154,7 +154,7 @@ static void begin_destination(struct move *mv)
 	int r;
 
 	FAIL_POINT("daemon/destination/prepare");
-	r = copies_check_room(mv->d, mv->machine.home, mv->prepare->spec->uid, &e);
+	r = copies_check_room(mv->d, mv->machine.home, mv->prepare->spec, mv->prepare->source, &e);
 	if (r == 0)
 		r = check_admission(mv, &e);
 	if (r == 0)

@@ -207,6 +207,23 @@ cannot_come() {
 }
 try "the user is told if the job cannot come home" cannot_come
 
+all_drained() {
+	assert_match "$(script <<-'SH'
+		serve TCP4-LISTEN:7118,reuseaddr 'echo home'
+		$job -n n2 sh -c "$waits; socat -u TCP4:localhost:7118 -" & first=$!
+		await ready; rm ready
+		$job --spread sh -c "$waits; mosix-run echo child" >out &
+		await ready
+		nodes=$(mosixctl nodes --json | grep -o '"n[0-9]"' | tr -d '"')
+		for n in $nodes; do mosixctl block $n; done >/dev/null
+		for n in $nodes; do mosixctl drain -qW $n || true; done >/dev/null 2>&1
+		: >go; wait $first $! || true; cat out
+		for n in $nodes; do mosixctl undrain $n; mosixctl unblock $n; done >/dev/null
+	SH
+	)" '^home.child$'
+}
+try "a drained home takes a job that needs it from a drained node, and a family's new child" all_drained
+
 threads_and_moves() {
 	assert_eq "$(script <<-'SH'
 		serve TCP4-LISTEN:7109,reuseaddr 'echo home'

@@ -28,7 +28,7 @@ static struct job *create_job(struct mosixd *d, Mosix__JobStart *m, struct err *
 	}
 	m->spec->has_job = m->spec->has_home = true;
 	m->spec->home = d->config.self;
-	if (copies_check_room(d, d->config.self, m->spec->uid, e) < 0 ||
+	if (copies_check_room(d, d->config.self, m->spec, 0, e) < 0 ||
 	    jobs_check_room(d, m->spec->uid, e) < 0 || job_spec_complete(d, m->spec, e) < 0 ||
 	    job_set_number(d, m->spec, e) < 0 ||
 	    job_create(d, NULL, m, nodes_find(d, d->config.self), &none, &j, e) < 0)
