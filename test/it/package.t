@@ -209,6 +209,7 @@ series_restored() {
 upgraded() {
 	local n pid
 	newer
+	lab sh n2 sh -ec 'cd /etc/mosix; for f in mosixd.conf mosix.map; do cp $f /root/$f; iconv -t UTF-16 -o $f /root/$f; done'
 	for n in n2 n1; do
 		pid=$(lab sh $n systemctl show -P MainPID mosixd)
 		apt $n install /root/new.deb
@@ -216,6 +217,7 @@ upgraded() {
 		fails [ "$(lab sh $n systemctl show -P MainPID mosixd)" = "$pid" ]
 		wait_for 20 old_helpers_are $n ""
 	done
+	lab sh n2 sh -ec 'cd /etc/mosix; for f in mosixd.conf mosix.map; do cmp $f /root/$f; done'
 }
 
 # ---------------------------------------------------------------- upgrade to another protocol
@@ -251,7 +253,8 @@ jobs_of_all_kinds() {
 	alice mosix-run -d -n n2 sh -c 'exec 3<input; : >opened; while [ -e input ]; do sleep 0.1; done; cat <&3 >>ends'
 	wait_for 20 alice test -e opened
 	job_dir attached
-	job_start attached -n n2 -- 'sh -c "until [ -e ../across/go ]; do sleep 0.1; done"'
+	job_start attached -n n2 -- 'sh -c "until [ -e ../across/go ]; do sleep 0.1; done
+		echo reached | socat -u - UDP4:127.0.0.1:7009"'
 }
 
 refuses() { # NODE PACKAGE PATTERN
@@ -287,15 +290,27 @@ called_off() {
 }
 
 prepared() { # COMMAND...
+	local upgrade
 	lab sh n1 "$@" >"$test_tmp/said" 2>&1 &
 	wait_for 60 grep -q "job $(job_id attached)" "$test_tmp/said"
 	assert_status 125 alice mosix-run true
 	alice mosix-run -q -d -J tasks --array 1-2 sh -c 'echo task >>ends'
+	upgrade=$!
+	alice timeout 100 socat -d -d -u UDP4-RECVFROM:7009 - >"$test_tmp/heard" 2>&1 &
+	wait_for 20 grep -q receiving "$test_tmp/heard"
 	alice touch go
-	assert_status 0 wait $!
+	assert_status 0 wait "$upgrade"
+	wait_for 20 grep -x reached "$test_tmp/heard" # the drain has not kept the job from its home
 	assert_match "$(<"$test_tmp/said")" 'ready; parked jobs: 5, waiting jobs: 2'
 	alice rm input # only its holder has it now
 	job_wait attached 20
+}
+
+# The holder finds no directory that takes its copy of the removed file.
+refuses_unsaved() { # PACKAGE
+	lab sh n1 sh -c "chmod o-w /tmp /var/tmp; cd $job_base && chmod u-w . work work/across"
+	trap 'lab sh n1 sh -c "chmod o+w /tmp /var/tmp; cd $job_base && chmod u+w . work work/across"' EXIT
+	refuses n1 "$1" "across/input \\(deleted\\), of job 1\\.[0-9]+"
 }
 
 refuses_writer() { # PACKAGE
@@ -344,6 +359,7 @@ across() {
 	try "a package of another protocol refuses to install over jobs" refuses_jobs "$1"
 	try "an upgrade names the jobs that it waits for, and can be interrupted and called off" called_off "${@:2}"
 	needed "an upgrade holds the queue, refuses new jobs, parks what it can, and waits for the rest" prepared "${@:2}"
+	try "the package refuses while a parked job's deleted file cannot be saved" refuses_unsaved "$1"
 	try "the package refuses while a program writes through /mfs" refuses_writer "$1"
 	needed "the package replaces all helpers, node by node, and /mfs comes back" replaced "$1"
 	try "afterwards each job goes on, and runs once" goes_on
@@ -359,11 +375,22 @@ pretended() {
 
 admins_drain_stays() {
 	lab sh n1 mosixctl drain n2
-	wait_for 20 lab sh n1 sh -c 'mosixctl nodes | grep draining'
 	lab sh n1 sh -c 'mosixctl upgrade && mosixctl upgrade end'
 	fails is_drained n1
 	is_drained n2
-	lab sh n1 mosixctl undrain n2
+	lab sh n1 sh -c 'mosixctl undrain n2 && mosixctl upgrade && mosixctl upgrade end'
+	fails is_drained n2
+}
+
+left_parked() {
+	local id
+	id=$(alice mosix-run -d -J torn sh -c 'until [ -e torn ]; do sleep 0.1; done')
+	lab sh n1 sh -ec 'mkdir -p /run/shy; printf "%s\n" "#!/bin/sh" "[ \$1 != continue ] && exec /usr/bin/mosixctl \"\$@\"" >/run/shy/mosixctl
+		chmod +x /run/shy/mosixctl; PATH=/run/shy:$PATH /usr/libexec/mosix/mosix-upgrade'
+	state_of torn parked true
+	lab sh n1 mosixctl upgrade end
+	alice touch torn
+	alice timeout 60 mosixctl wait "$id"
 }
 
 node_down_is_named() {
@@ -448,6 +475,7 @@ try "a checkpoint from before the upgrade is restored, and the job moves" series
 needed "the nodes seem to have another protocol" pretended
 across /root/new.deb mosixctl upgrade
 try "a node that was drained before an upgrade stays so" admins_drain_stays
+try "the end of an upgrade continues a job that its beginning could not" left_parked
 try "an upgrade names a node that is down, and ends without it" node_down_is_named
 try "an upgrade lets a waiting job that is not detached start first" attached_starts_first
 try "/mfs is there after a boot, and stays when mosixd is restarted or stopped" booted
