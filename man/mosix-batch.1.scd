@@ -46,8 +46,8 @@ The lines must not depend on each other. If they seem to, as after a lone *cd* o
 
 *-o*, *--output* _DIR_
 	Write the output of line _N_ to _DIR_/_N_*.out* and _DIR_/_N_*.err*. Nothing is overwritten:
-	older files move to _DIR_/*.replaced-*_K_/, which you may remove. If the name belongs to a line
-	that *--state* skips, or to a batch that has not ended, the new line writes to _N_*.2.out*.
+	older files move to _DIR_/*.replaced-*_K_/, which you may remove. The files of a running batch,
+	and of lines that *--state* skips, stay in place; the new line then writes to _N_*.2.out*.
 
 *-s*, *--state* _FILE_
 	Record each successful line in _FILE_, and skip the lines that are recorded there. Lines count
@@ -60,7 +60,7 @@ The lines must not depend on each other. If they seem to, as after a lone *cd* o
 	When a line fails, start no more lines and end the running ones.
 
 *-d*, *--dry-run*
-	Print the number and text of each line that would run, but run nothing.
+	Print the number and text of each line that would run, but run nothing. Unlike in *mosix-run*, *-d* does not detach.
 
 *--independent*
 	Run each line by itself, even if the input looks like a script.
@@ -113,7 +113,7 @@ all are queued. The jobs are named after _FILE_. Four options change:
   mosix-_JOB_.out.
 - *--retry* also restarts a line that fails, 100 times at most.
 - *--state* records the queued lines. The same command then queues only the lines that are new or
-  have failed. Run it within a week of their end, because home then forgets their results.
+  have failed. Run it within a week after the jobs end; later, their results are forgotten.
 - *--json* prints the counts *lines*, *queued* and *skipped*, an array *jobs* of objects with *line*
   and *job*, and an array *unconfirmed* of line numbers.
 

@@ -46,14 +46,13 @@ the restore skips what the job has already read. A file on standard input goes o
 was. The job gets its new standard output as a pipe, so a program that seeks in its output, as *zip*(1) does,
 needs *--same-output*.
 
-A checkpoint outlives an upgrade or a new system disk. But an old one may need the file
-_/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_, which the package keeps; root can copy it from another node.
+A checkpoint outlives an upgrade or a new system disk. One from an early release may need the file
+_/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. An upgrade keeps that file, and root can copy it from another node.
 
 # RECOVERY
 
-With *--recover*, home restores the job by itself if the job's node stays unreachable. If home itself
-is down, the job goes on only when home is back. A job without a checkpoint is
-lost. A job that has ended on that node, but could not tell its home, runs again from its last checkpoint.
+With *--recover*, home restores the job if the job's node reboots or stays unreachable. That happens even if the job
+has ended there without telling its home. A job that has no checkpoint yet is lost. While home is down, nobody restores the job.
 
 A recovery may have to wait, and *mosixctl explain* says why. End the wait with *mosixctl kill -KILL* before you
 restore the job by hand. Home gives up after three recoveries without a new checkpoint.
@@ -64,13 +63,13 @@ A checkpoint holds the files that the job has open or mapped, and its programs a
 *--keep-files*. A warning names what it leaves out.
 
 A restore puts back those of your files that are gone. If a program or library has changed, or an input was replaced,
-the job uses a private copy of the saved one; so it misses a library's security fix. For any other change, the restore
+the job uses a private copy of the saved file. So the job misses later security fixes. For any other change, the restore
 warns or refuses, and names the remedy. That is usually *--roll-back*, which gives the job the saved contents.
 
 ## Databases
 
 Restore or recover a database with *--roll-back*, and end its other users first. Without that option, the restore
-refuses an SQLite database that has changed if it has a journal, but most other databases get only a warning.
+only warns of most changed databases. It refuses a changed SQLite database that has a journal.
 
 Do not replace the database with a copy (DATABASES in *mosix-consistency*(7)).
 
@@ -80,8 +79,8 @@ A restored job repeats all that it did after the checkpoint. So the restore cuts
 its files since, and keeps that part beside each file as _.NAME.later-N_. This covers standard output and error if
 you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
 
-*--roll-back* also renames the files and directories that the job has created since
-to _.NAME.later-N_, so that *make*(1) does not take a half-written file for finished. No restore can undo a removal
+With *--roll-back*, the job's newer files and directories also become _.NAME.later-N_, so that *make*(1) does not
+mistake a half-written file for a finished one. No restore can undo a removal
 or a rename by the job. Files that you have moved away stay as they are.
 
 If the restore cannot be sure that only the job has written a file, it warns instead of cutting, and lines may
@@ -103,9 +102,8 @@ Copy important results yourself before a restore, because it makes no copy of th
 
 - a file that the job had yet to write;
 - on NFS and at a new home, any file that is not in the checkpoint;
-- a file that the job wrote only before its first checkpoint, if it is hidden or empty, if another job has
-  written it too, or if it is not among the first 1,024 names below the working directories (temporary files
-  do get a copy);
+- some files that the job wrote only before its first checkpoint: hidden or empty ones, those that another job has
+  written too, and those beyond the first 1,024 names below the working directories. Temporary files do get a copy;
 - the files that the job wrote first, if it has written more than about 8,000;
 - at home, sometimes the files in a directory that a forked process made just before it ended.
 
@@ -116,7 +114,7 @@ _/var/tmp_, *$TMPDIR* and its working directories, and a restore puts back those
 *--roll-back* it resets only those that are temporary and private, as *mktemp*(1) makes them.
 
 The checkpoint finds these files by their names in the job's memory. It may miss a name that the job computes anew,
-without a warning, so keep such files in a directory from *mktemp -d*. It may also take a file that the job only
+without a warning, so keep such files in a directory from *mktemp -d*. It may also save a file that the job only
 looks for, such as a stop file or another program's lock. So check what the restore has put back.
 
 ## Pipes, sockets and watches
@@ -136,17 +134,17 @@ If a job's home is gone for good, use *mosix-run --restore* _FILE_ *--new-home* 
 node must see the job's files under the same names, for example through NFS. For a job with *--net*, it must have the
 same _pool_ (*mosixd.conf*(5)). A home that was installed anew under its old number needs no option.
 
-The restore ends the saved job on all nodes that it can reach. *If the old home is only cut off, the job may still
-run there*, and both jobs then write to the same files. When that home returns, it kills the saved job, unless the
-restored one has ended by then. In that case, end the saved one yourself.
+The restore ends the original job on all nodes that it can reach. *If the old home is only cut off, the job may still
+run there*, and both jobs then write to the same files. When that home returns, it kills the original job, but only
+if the restored job still exists. Otherwise kill the original yourself.
 
 The restore also creates the empty file _mosix-JOB.new-home-ID_ beside the job's series, or else
 _.mosix-JOB.new-home-ID_ in its working directory. That file keeps the old home from starting the job again.
 Remove it if the restore has failed and you expect the old home back.
 
-A second *--new-home* also kills the jobs that the first had replaced, so check that none of them has got further.
+If you use *--new-home* a second time, it kills all earlier copies of the job. Check first that none has got further.
 
-Another node cannot open a checkpoint from before a change of the cluster key, or one in format 1.
+Another node cannot open a checkpoint from before a change of the cluster key, or from before MOSIX 0.4.0.
 Root must then give it the old home's _/var/lib/mosix/checkpoint.key_ from a backup.
 Choose a node that has no checkpoints or parked jobs of its own, because those need its present key.
 

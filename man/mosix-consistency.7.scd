@@ -22,8 +22,8 @@ the server changes them, clients see that shortly afterwards, usually within a m
 all earlier changes at its home when it starts, moves, or gets a signal or input through *mosix-run*.
 
 *Messages.* A job's writes to files arrive before its later messages. That holds for output to pipes and
-terminals, signals, the exit status, connections within its home, and semaphores with *--spread*. These wait
-up to two seconds for the writes. Call *fsync*(2) before you send word through any other socket, or through a
+terminals, signals, the exit status, connections within its home, and semaphores with *--spread*. A message waits
+up to two seconds for the writes. Call *fsync*(2) before you notify others through any other socket, or through a
 file on another file system.
 
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
@@ -79,8 +79,8 @@ If another process holds one by then, all further operations on that open file f
 programs, only the log does.
 
 When a job closes a file, its *flock*(2) and open file description locks end before anybody hears from the job
-(see *Messages* above). Only if a child of *--spread* has inherited the locked file may its output or exit
-arrive just before that. On a file that only root may write, another user's *fcntl*(2) lock may last until the file's last
+(see *Messages* above). The exception is a child of *--spread* that has inherited the locked file: its output or exit
+may arrive first. On a file that only root may write, another user's *fcntl*(2) lock may last until the file's last
 descriptor is closed; unlock it explicitly.
 
 ## Taking turns at one output
@@ -95,16 +95,16 @@ calls *flock*(2) on that pipe itself comes home. Lines can still mix in these ca
 
 # MAPPINGS
 
-A program that opens a file sees all that processes on the server have stored through mappings. If it keeps the
-file open, it sees later stores after their *msync*(2), or on tmpfs never.
+A program that opens a file sees all that processes on the server have stored through mappings. While it keeps the
+file open, it sees later stores only after their *msync*(2). On tmpfs it never sees them.
 
 Programs on several nodes can share memory through a file if they protect it with locks on that
 file. A process that takes a lock sees everything that other processes had stored in their mappings
 when they released their locks. Mutexes inside a mapping, which LMDB uses, do not work between nodes.
 
 Changes that no lock protects reach other nodes late. A client writes back only the bytes that it has changed,
-so others can write to the rest of the file. With locks it writes back groups of four bytes, and beyond 16 MiB of a
-file whole pages. On a network file system, it may overwrite the data of a process on the server that opens
+so others can write to the rest of the file. With locks it writes back groups of four bytes; beyond 16 MiB of a
+file, it writes back whole pages. On a network file system, it may overwrite the data of a process on the server that opens
 the file later.
 
 Without locks, only the processes of one node can share a file's pages. So a job comes home to map a file
@@ -140,7 +140,7 @@ overwritten them. Other writes fare as follows:
 The link is cut, or the client is frozen
 	The writes in flight arrive when the client returns. After two seconds, other programs stop
 	waiting and see the file without those writes. If one of them writes the file, its data
-	stay: the late writes and all further ones of that open file fail with "Connection timed
+	win. The client's late and further writes to that open file then fail with "Connection timed
 	out", unless they append. The O_TRUNC of a job's own new file can arrive late too.
 
 The client crashes or loses power

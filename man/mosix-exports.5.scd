@@ -37,8 +37,8 @@ minute without a link, those that are now forbidden or were renamed fail with "S
 
 # NOTES
 
-The rules for a node also bind the jobs whose home it is, wherever they run, even on this node. A
-job on a third node has only the access that both its home and that node have.
+A rule for n2 also binds the jobs whose home is n2, even while they run on this node. If such a
+job runs on n3, it has only the access that both n2 and n3 have.
 
 If a node makes a directory in *same_trees* (*mosixd.conf*(5)) read-only for a home, that home's jobs cannot write to
 it there. If it restricts the directory in any other way, they use their home's instead.
@@ -54,8 +54,7 @@ The rules match paths, not files. A file that has a second path, through a hard 
 mount, may be accessible through that path.
 
 The rules prevent accidents and keep ordinary users out. *They do not protect against root on
-another node,* who has the cluster key, and so can start a job here or pose as any node. That
-includes this one, to which no rule applies.
+another node,* who has the cluster key. Root can start a job here, or pose as this node, to which no rule applies.
 
 # EXAMPLE
 

@@ -10,7 +10,7 @@ mosix-guest - hold one copy of a job on a node
 
 # DESCRIPTION
 
-*mosixd*(8) starts one *mosix-guest* for each copy of a job on its node, whatever the job's home. Do
+*mosixd*(8) starts one *mosix-guest* for each job on its node, whatever the job's home. Do
 not run it by hand. A
 process that waits for a job, so that the job starts sooner, is named *mosix-spare*.
 

@@ -6,7 +6,7 @@ mosix-init - process 1 of a job
 
 # DESCRIPTION
 
-*mosix-guest*(8) starts *mosix-init* as the first process in a job's container. Do not run it by
+*mosix-guest*(8) starts *mosix-init* as process 1 in a job's container. Do not run it by
 hand. The
 program's parent is *mosix-parent*, a placeholder with the process ID of the caller of
 *mosix-run*(1).

@@ -24,7 +24,7 @@ What a recipe starts in the background runs on after make has ended. It stays in
 If no job can start, *mosix-make* says why and runs plain make.
 
 No program can gain privileges in a job. If a recipe uses *sudo* or another set-user-ID program,
-run that target with *--local* or with plain make.
+run that target with plain make.
 
 # OPTIONS
 
@@ -34,8 +34,7 @@ These options must come before the arguments for make. *--* marks their end.
 	Send programs only to these nodes. _NODES_ is as for *mosix-run --on*.
 
 *--local* _PATTERN_
-	Run plain make on this node, because the lines that match _PATTERN_ cannot run in a job. All
-	other lines then run here too.
+	Run the whole build with plain make on this node, whatever _PATTERN_ is.
 
 *-v*, *--verbose*
 	Report at the end how much CPU time each node has given.

@@ -41,13 +41,12 @@ processes have ended. It does not wait in the queue, and reserves no CPUs.
 # MPI
 
 In a job with *--nodes*, a plain *mpirun* of Open MPI 4, Open MPI 5 or MPICH starts one rank for
-each of the job's CPUs. In a queued job with one node, it does so if *--cpus* is above 1, or if the
-job is submitted with a variable of Slurm. Open MPI pins no ranks
+each of the job's CPUs. It does the same in any other queued job that has several *--cpus*, or
+a variable *SLURM\_*... in its environment. Open MPI pins no ranks
 to cores, because jobs share their nodes; give it *--bind-to core* if your job has whole nodes.
 
-With *--nodes*, even *--nodes 1*, *OMP_NUM_THREADS* is 1 unless you have set it. Without that
-option it follows *--cpus*, so each rank of a program with OpenMP or BLAS would start that many
-threads.
+With *--nodes*, even *--nodes 1*, *OMP_NUM_THREADS* is 1 unless you have set it. Without
+*--nodes* it equals *--cpus*; set it to 1, or each rank may start that many threads.
 
 # ENVIRONMENT
 

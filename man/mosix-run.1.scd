@@ -48,8 +48,11 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 	has *binding* in *mosixd.conf*(5). *OMP_NUM_THREADS* becomes _N_, unless you have set it or use *--spread*.
 
 *-m*, *--memory* _SIZE_
-	Start the job on a node with this much free memory, and reserve it. Only a job of the queue waits until one
-	has it. _SIZE_ is in MiB, or has a unit, as in _1.5G_. The job may use more, unless its node has *binding*.
+	Start the job on a node with this much free memory, and reserve it. Add *-q* to wait for such a node.
+	_SIZE_ is in MiB, or has a unit, as in _1.5G_.
+
+	The job may use more. If its node runs short, MOSIX moves, freezes or parks jobs. The kernel kills a job that
+	fits on no node, or that exceeds a limit in *mosixd.conf*(5) (*binding*, *[users] memory*).
 
 *--gpus* [_MODEL_:]_N_
 	Wait for _N_ free cards of NVIDIA or AMD on one node, as in *--gpus a100:2*. Implies *--queue* and
@@ -71,8 +74,9 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 ## Run for days
 
 *-d*, *--detach*
-	Print the job's number and exit. The job gets no input, and you may log out. Its output is dropped, unless it
-	has *--output* or *--queue*. *mosixctl wait* shows how it ends.
+	Print the job's number and exit. The job gets no input, and you may log out. *mosixctl wait* shows how it ends.
+	Without *--output*, a job of the queue writes to mosix-_JOB_.out in the current directory. The output of any
+	other job is dropped.
 
 *-o*, *--output* _FILE_
 	With *--detach*: empty _FILE_, and write the job's standard output and standard error to
@@ -88,7 +92,8 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 
 ## Choose where the job runs
 
-By default a job starts at home if the load there is low, and otherwise on the node where it costs least.
+By default a job starts at home if the load there is low, and otherwise on the best node, judged by speed, load
+and free memory.
 
 *-h*, *--home*
 	Run the job at home and keep it there. It shares the System V IPC of its home,
@@ -98,7 +103,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	Start the job on _NODE_, which is *home* or a number, name or address.
 
 *-b*, *--best*
-	Start the job on the node where it costs least, even if home is idle.
+	Start the job on the best node, even if home is idle.
 
 *-r*, *--on* _NODES_
 	Start the job on one of these nodes, and let nobody move it to any other. _NODES_ is a list
@@ -120,7 +125,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 
 *--scratch*
 	Give the job the empty folder _/run/scratch_ on its node's disk, and set *TMPDIR* to it. The folder is
-	deleted when the job or a try of it ends, so copy results out first. Implies *--resident*.
+	deleted when the job ends or starts again, so copy results out first. Implies *--resident*.
 
 *-c*, *--cpu-bound*
 	The job mostly computes: choose its node regardless of where its files are.
@@ -129,10 +134,10 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	The job mostly uses files: favour the node that has them.
 
 *-G*, *--class* _N_
-	Set the class of the job, from 0 to 7 (default 0). A node may refuse guests of some classes.
+	Set the class of the job, from 0 to 7 (default 0). A node may refuse other nodes' jobs by their class.
 
 *--send* _PATTERNS_
-	Treat these programs as worth another node from their first run, as in *--send 'sim,fit-\*'*. The
+	Let these programs start on other nodes from their first run, as in *--send 'sim,fit-\*'*. The
 	patterns match file names without the directory. Implies *--spread*.
 
 *-v*, *--verbose*
@@ -194,7 +199,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 
 *--roll-back*
 	With *--restore* or *--recover*: give the job's files the contents that they had at the checkpoint, and set
-	aside those that it has created since. A replaced file stays as _.NAME.replaced-N_.
+	aside the files that the job has created since. The replaced contents remain in _.NAME.replaced-N_.
 
 *--overwrite*
 	With *--restore* or *--recover*: do not back up the files that have changed since the checkpoint,
@@ -204,7 +209,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.
 
 *--same-output*
-	With *--restore*: the job goes on in the file that it had as its standard output. Do not redirect to
+	With *--restore*: the job goes on writing to the file that was its standard output. Do not redirect to
 	that file with *>*, which empties it.
 
 ## Servers
@@ -250,7 +255,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 	files. A program that installs a *seccomp*(2) listener needs this option.
 
 *--own-ipc*
-	With *--home*: give the job its own System V IPC, as other jobs have. A checkpoint can hold only that.
+	With *--home*: give the job its own System V IPC, as other jobs have. A checkpoint cannot hold home's.
 
 *--home-shm*
 	Give the job the _/dev/shm_ of its home instead of its own. A program that shares files there needs
@@ -259,7 +264,7 @@ By default a job starts at home if the load there is low, and otherwise on the n
 
 *--own-shm*
 	Give the job its own _/dev/shm_ even if the command names it, as for fast temporary files.
-	Remove them before the job ends, or they are copied to the _/dev/shm_ of the home.
+	Files that remain at the job's end are copied to home's _/dev/shm_.
 
 *--renumber-files*
 	Let the job move although its open files get other device or inode numbers. That can cost data; see
@@ -298,13 +303,13 @@ mosixctl explain "$b"       # what does it wait for?
 mosixctl wait "$b"
 ```
 
-A detached job keeps its place in the queue across a reboot. Without *--output*, it writes to mosix-_JOB_.out in
-the current directory. *mosix-batch*(1) queues many jobs at once, and *mosix-slurm*(1) runs scripts with *#SBATCH* lines.
+A detached job keeps its place in the queue across a reboot. *mosix-batch*(1) queues many jobs at once, and
+*mosix-slurm*(1) runs scripts with *#SBATCH* lines.
 
 A job reads its program and files when it starts, not when you submit it. Use *--copy-script* if you go on editing
 its script.
 
-Users take turns by their recent use. The priority orders your own jobs. To make room for a job, MOSIX
+Users who have recently used less go first. *--priority* orders your own jobs. To make room for a job, MOSIX
 may _park_ one with a lower priority: it saves that job to disk, and resumes it later. A job with a negative priority also
 yields to other users. A positive priority goes before other users only if root has set it.
 
@@ -336,9 +341,10 @@ ones can run in such gaps.
 
 Pipes and redirections work as usual, and no byte is lost or doubled when the job moves. The job consumes
 only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. If another process reads the same
-input at the same time, use *--read-ahead*. Otherwise *mosix-run* fails, or notices nothing if all bytes are alike.
+input at the same time, use *--read-ahead*. Without it, *mosix-run* fails when it notices the other reader; it cannot
+notice one if all bytes of the input are the same.
 
-The job gets a file on standard input or output as a file. In these cases it gets a pipe instead, in which
+If you redirect standard input or output to a file, the job gets that file. In these cases it gets a pipe instead, in which
 a seek fails with "Illegal seek":
 
 - The descriptor is standard error, or shares its file with standard error, as after *2>&1*. With *--spread* the job
@@ -355,11 +361,11 @@ it. Others, such as sockets, keep the job at home, and *mosix-run* says so.
 
 # PROCESSES
 
-The program has the process ID of its *mosix-run*, and its parent has that of the caller. So *kill
+The program has the process ID of its *mosix-run*, and sees the same parent ID. So *kill
 $(cat pidfile)* works at home. This does not hold for a detached or restored job.
 
 The job ends with the program. Processes that the program leaves running are killed a second later, with a
-message, unless you give *--wait-all*. After a SIGTERM to the job they get that signal, and ten seconds.
+message, unless you give *--wait-all*. If the job was sent SIGTERM, they get it too, and have ten seconds to end.
 
 *mosix-run* passes signals on to the job, so Ctrl-C, *timeout*(1) and *nohup*(1) work. If *mosix-run* is
 killed or stopped, so is the job.
@@ -404,16 +410,16 @@ A server must stay in the foreground, unless you give *--wait-all*. *mosix*(7) h
 
 ## Replicas
 
-Each replica is a job without input or terminal. A new connection goes to one that listens on all published
-ports, and more go to those with more CPU time. If no replica is ready, clients wait.
+Each replica is a job without input or terminal. It gets connections once it listens on all published
+ports. A replica with more CPU time gets more of them. If no replica is ready, clients wait.
 
 *mosix-run* replaces each replica that ends. It gives up if the program keeps ending right from the start.
 
 To replace a replica without a failed request, use *mosixctl kill*. The replica gets no new connections, and
 receives the signal when its clients have gone, or after 10 seconds.
 
-Signals to *mosix-run* go to all replicas at once. SIGTERM, SIGINT and SIGQUIT end the service, and so does a
-SIGHUP of which a replica dies.
+Signals to *mosix-run* go to all replicas at once. SIGTERM, SIGINT and SIGQUIT end the service. SIGHUP ends it
+only if it kills a replica.
 
 # ENVIRONMENT
 

@@ -44,7 +44,7 @@ node that has joined the cluster after its submission.
 
 *--nodes*, *--ntasks*, *--ntasks-per-node*, *--cpus-per-task*
 	The tasks are spread evenly over the fewest nodes that can hold them, and each node gives the job
-	the same CPUs. Of a range of nodes, the job gets the least. *--cpus-per-task* also sets
+	the same CPUs. If *--nodes* is a range, the job gets the minimum. *--cpus-per-task* also sets
 	*OMP_NUM_THREADS*, unless you have set it.
 
 *--nodelist*
@@ -75,8 +75,8 @@ node that has joined the cluster after its submission.
 *--wait*
 	For an array, *sbatch* exits as the first task that has failed.
 
-At the time limit, all processes get SIGTERM, and SIGKILL 10 seconds later; after *scancel* they have
-30 seconds. Once the script has ended, the others have only about 10. To give a program all 30, let
+At the time limit, all processes get SIGTERM, and SIGKILL 10 seconds later. After *scancel* they have
+30 seconds, but only about 10 once the script itself has ended. To give a program all 30, let
 the script *exec* it, or trap SIGTERM and *wait*.
 
 # SRUN
@@ -97,7 +97,7 @@ If a node is down, the commands say that the jobs submitted there are missing. T
 the list is empty, which stops batchtools.
 
 *sacct* has no lines for steps. It lists your last 1,000 successes and 1,000 failures of each node, for a
-week. Of older jobs in that week, and of ended jobs of *srun*, only *--jobs* finds the state. An ended job
+week. Use *--jobs* to get the state of that week's other jobs, and of ended jobs of *srun*. An ended job
 has no Timelimit, ReqMem or WorkDir.
 
 *squeue --format* has the letters *aAbCDeFijkKlLmMNPqrRStTuUVZ*. *sacct --format* has Account, AllocCPUS,
@@ -109,7 +109,7 @@ and WorkDir. A name has at most 255 bytes.
 
 *scancel --signal* reaches only the script, so it needs *--batch*, except for SIGKILL.
 
-*sinfo* calls a closed node _draining_ until no job runs there or has its home there, and then _drained_.
+After *mosixctl drain*, a node is _draining_ in *sinfo* while a job runs there or has its home there, and then _drained_.
 *sinfo --format* has the letters *acCDefFGlmnNPRtT*.
 
 *scontrol show job* prints _Command_, the script's path at its submission, only inside that job.

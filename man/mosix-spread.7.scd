@@ -17,8 +17,8 @@ mosix-run --spread bash
 An ordinary job moves as a whole. With *--spread*, its processes leave one by one when their home
 has no free CPU. The threads of a process stay together.
 
-The job that you start is the _parent job_. A process that leaves becomes a _child_ job, and a _deputy_ keeps
-its process ID at home. Together they are a _family_. *mosixctl ps --tree* lists it. Ctrl-C, Ctrl-Z,
+The job that you start is the _parent job_. A process that leaves becomes a _child_ job. Like any job, it has a _deputy_
+at home, which keeps its process ID. Parent and children are a _family_. *mosixctl ps --tree* lists it. Ctrl-C, Ctrl-Z,
 *mosixctl freeze* and the end of the parent job reach the whole family. The options *-r*, *-G* and *-m* apply to
 each child.
 
@@ -28,7 +28,7 @@ prints that number, and *--wide* tells many programs for you.
 OpenMP and BLAS start a thread for each CPU of home, and can be very slow on a node with fewer. Set
 *OMP_NUM_THREADS* if you run several such programs at once.
 
-The commands of MOSIX work inside a family, except those that change a node. Their jobs are children too,
+The commands of MOSIX work inside a family, except those that change a node. Jobs that they start are children too,
 unless they are detached.
 
 # POOL SIZES
@@ -46,7 +46,7 @@ that number. *-v* prints the width; set *$MOSIX_WIDE* to choose another.
 |  dask
 :  *LocalCluster()* and *Client()*, with one thread in each worker
 |  R
-:  *mclapply()*; up to 120, also the plans of future
+:  *mclapply()*; the plans of the package future get at most 120
 |  Tests
 :  *pytest -n auto*, *ctest* and *meson test*
 |  Builds
@@ -72,7 +72,8 @@ A program starts on another node if it is worth the cost. That is so if:
 
 - its recent runs have used 50 ms of CPU time or more;
 - it is a well-known compiler or compressor;
-- two other runs of it are busy, or two other scripts or tests that the same command has started;
+- two other runs of it are busy;
+- it is a script or test, and the same command has started two others that are busy;
 - or you have named it with *--send*.
 
 A running process leaves when it has computed for a moment. That covers subshells, R's *mclapply*, and
@@ -114,12 +115,12 @@ A checkpoint of the parent job holds the whole family, and *--restore* brings it
 of any member takes all of them back to the last checkpoint, or ends them if there is none yet.
 
 Each child goes to a file _FILE_*.child-*_ID_, and the family stands still until those are on disk. Copy them
-together with _FILE_. The next checkpoint to _FILE_ deletes them, except those that a copy such as _FILE_.bak needs.
+together with _FILE_. The next checkpoint to _FILE_ deletes them, unless a copy of _FILE_, such as _FILE_.bak, needs them.
 
 A family cannot be saved while a command of MOSIX runs inside it, or with more than 512 children.
 
-End the original job first, because a restore resets the Python semaphores that it still uses. Other files in
-_/dev/shm_ are reset only with *--roll-back*, and System V semaphores and message queues never.
+End the original job first, because a restore resets the Python semaphores that it still uses. It resets other files in
+_/dev/shm_ only with *--roll-back*. It never resets System V semaphores or message queues.
 
 # LIMITS
 

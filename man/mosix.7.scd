@@ -39,8 +39,14 @@ $ fg
 *Balancing*
 	MOSIX moves jobs by itself, to nodes with less load or more memory.
 
+*Frozen job*
+	A job whose processes MOSIX has stopped. It keeps its memory.
+
 *Parked job*
 	A job that is saved on its home's disk until there is room for it.
+
+*Lost job*
+	A job that has ended without a result, usually because its node has died.
 
 *Move*
 	The transfer of a running job to another node. The job stands still only for the last part, its
@@ -58,8 +64,8 @@ Each job runs in its own container.
   inode numbers on every node. For that, MOSIX maps a little code into each process that runs away.
 - _/proc_ shows only the processes of the job. The program and its parent have IDs of home (PROCESSES in
   *mosix-run*(1)). The IDs of the other processes mean something only to jobs.
-- *kill*(2) reaches the user's processes at home and in other jobs. A detached job gets EPERM for
-  the former.
+- *kill*(2) reaches the user's processes at home and in other jobs. A detached job reaches only
+  those in jobs, and gets EPERM for the others.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
 - _/dev/shm_ is the job's own, unless it has *--spread* or *--home-shm*. When the job ends, its files there go
   to the _/dev/shm_ of home.
@@ -81,7 +87,7 @@ returns before its data arrive.
 
 A job comes home if it needs more than that, for example to listen, to send datagrams or to wait at a named
 pipe. A detached job comes home for any such connection. *mosixctl explain* says why it came. If the job cannot
-come, *mosix-run* says so, and the call goes on where the job is.
+come, *mosix-run* says so, and the job makes that system call on its present node.
 
 A job that you have put on a node (*-n*, *-r*, *mosixctl migrate*) can listen there, and prefers that node's servers.
 
@@ -98,8 +104,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :< *Then*
 |  Reads CPU times
 :  _/proc_, *top*(1), psutil and *time*(1) lack the time before the last move; *mosixctl ps* shows the total.
-   The job's own CPU clocks go on. They too lack that time for *syscall*(2), in a program that was executed after
-   the move, and for *getrusage*(2) and *times*(2) without a shared glibc, as in Go.
+   The job's own CPU clocks include that time, with three exceptions: calls through *syscall*(2); a program that was
+   executed after the move; and *getrusage*(2) and *times*(2) without a shared glibc, as in Go.
 |  Uses timers
 :  A timer for an absolute CPU time expires late. Several timers that share a signal may send only one if they
    expire during a move.
@@ -118,7 +124,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Has a stopped child
 :  The parent is told of the stop again. So balancing does not move such a job.
 |  Ignores the count that *write*(2) returns
-:  A move, freeze or checkpoint can cut a write short that waits for its reader, as Ctrl-Z does. That concerns
+:  If a write waits for its reader, a move, freeze or checkpoint can cut it short, as Ctrl-Z does. That concerns
    *writev*(2), programs with a *seccomp*(2) filter, and programs without the shared 64-bit glibc. Any other such write
    goes on, and does not notice a later *shutdown*(2) by the reader of a unix socket.
 |  Moves between CPUs of Intel and AMD
@@ -145,8 +151,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  It runs until its node hears of that, and can write over the files of a job that has taken its place.
    Call *mosixctl wait* first.
 |  Needs a file system that home has mounted after the job's start
-:  It gets the mount a moment later, and until its next move with the *noexec* and *nosymfollow* flags of the mount
-   above. At home, it may miss a mount of _/mfs_, of a single file, or one that its user could not reach at first.
+:  It gets the mount a moment later. Until the next move, that mount has the *noexec* and *nosymfollow* flags of its
+   parent. At home, it may miss a mount of _/mfs_, of a single file, or one that its user could not reach at first.
    Away, it misses mounts below _same_trees_.
 |  Watches files with *inotify*(7)
 :  Away, it gets no event for opening or reading, and may get IN_ATTRIB instead of IN_CREATE. A move or a new
@@ -177,8 +183,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Gets a signal by its PID on the node
 :  The signal is lost in the last moments of a move. Use *mosixctl kill*, or signal *mosix-run*.
 |  Relies on unique PIDs
-:  Jobs of different homes can have the same PIDs, so name shared files with *mktemp*(1). So can two jobs of one home,
-   if one is restored or outgrows its block (see Fixed numbers), or if home starts a million processes meanwhile.
+:  Jobs of different homes can have the same PIDs, so name shared files with *mktemp*(1). Jobs of one home can clash too:
+   after a restore, when one outgrows its block of PIDs (see Fixed numbers), or when home has started a million processes.
 |  Calls *getppid*(2) after the caller of *mosix-run* has ended
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
@@ -191,7 +197,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  Away, the node's own name server answers, if it has one.
 |  Sends datagrams to localhost without *connect*(2)
 :  Away, those of *sendmsg*(2), as in Node.js, may reach the node's own server, or fail for a unix socket. If you have
-   put the job on its node, so may those of *sendto*(2) beyond 100 a minute.
+   chosen the job's node, the same holds for *sendto*(2) after 100 datagrams in a minute.
 |  Takes turns with other jobs at one pipe or terminal
 :  Lines can mix (LOCKS in *mosix-consistency*(7)). Append to a file instead.
 |  Listens without *--net*, and leaves home
@@ -284,16 +290,16 @@ without *--net*, so that its clients find it. The destination needs free memory 
 
 # DIFFERENT CPUS
 
-A job moves only to a CPU with all features of those on which it has run, because its programs may have begun to
-use them. So it cannot return from a CPU with more features, not even home. *mosixctl nodes -l* shows which nodes can
+A job cannot move to a CPU that lacks a feature of its earlier CPUs, because its programs may use that feature.
+So once it has run on a better CPU, it cannot move back, not even to its home. *mosixctl nodes -l* shows which nodes can
 exchange jobs.
 
 A CPU may also have other registers, as with AVX-512. MOSIX adapts the job to it, but refuses programs that
 handle registers themselves, such as Wine, .NET or sanitizers. Balancing avoids such a CPU if the job could not come
 home from it; *mosixctl migrate*, a drain or a recovery may still take the job there.
 
-A program may be built for home's CPU, so a job starts only on nodes with all of home's instructions. It starts on a
-lesser CPU only if no other node is large enough, or if home is drained and no other node can take it. Processes that
+A program may be built for home's CPU, so a job starts only on nodes with all of home's instructions. There are two
+exceptions: none of those nodes is large enough, or home is drained and none of them can take the job. Processes that
 leave with *--spread* need exactly home's instructions, because a compiler may build for its own CPU.
 
 To lift the rules for starts and for balancing, name nodes with *--on* (even *--on all*), or set *any_cpu* in

@@ -17,6 +17,7 @@ mosixctl ps                 # my jobs
 mosixctl explain 1.17       # why does it wait, or stay?
 mosixctl logs -f 1.17       # its output
 mosixctl kill 1.17
+mosixctl kill --name '*'    # all that I have started on this node
 mosixctl nodes              # the load of the cluster
 mosixctl drain n3 && ssh n3 reboot
 ```
@@ -43,19 +44,19 @@ whose home is this node. They also filter the list of *ps*.
 	kinds jobs can move.
 
 	STATE is alive, suspect (it does not answer), dead, left, unknown (never heard from) or unlinked
-	(alive, but not connected to this node). A LOAD of 1.00 means one busy process on each CPU of
-	SPEED 1. CPUS and MEMORY are what the node may use, GPUS counts its free cards, and AGE is the age
-	of these figures. NOTES says why a node takes no jobs.
+	(alive, but not connected to this node). SPEED comes from a benchmark; a _standard CPU_ has 1. A LOAD of 1.00
+	means one busy process for each standard CPU. CPUS and MEMORY are what the node may use, GPUS counts its
+	free cards, and AGE is the age of these figures. NOTES says why a node takes no jobs.
 
-	Scripts get VERSION, GPUS and the second list only with *-l*.
+	In a pipe or file, VERSION, GPUS and the second list appear only with *-l*.
 
 *usage* [*-j*] [*--by* _KEYS_] [*--since* _TIME_] [*--until* _TIME_]
 	Sum the number, CPU time, GPU time and memory time of your ended jobs in the whole cluster. A job
 	that has 2 GiB for three hours uses 6 GiB h.
 
-	A job counts in the hour in which it ends, in the time zone of its home. A family is one job, and so
-	are all tries of a job. A lost job counts up to its last report. Beyond 50,000 sums, a home joins old
-	hours into days, months, and at last the period *earlier*.
+	A job counts in the hour in which it ends, in the time zone of its home. It counts once, even with
+	*--spread* or *--retry*. A lost job counts up to its last report. To save space, a home merges old
+	hours into days, then months, and at last the period *earlier*.
 
 *usage* [*-j*] *--now*
 	Show how many jobs, CPUs, GPUs and memory each user holds on each node. Everybody sees all users. A job
@@ -67,8 +68,8 @@ whose home is this node. They also filter the list of *ps*.
 	but still prints 1.
 
 *ps* [*-jacelt*] [*-o* _FIELDS_] [*-s* _FIELD_] [_JOB_...]
-	List the jobs whose home is this node, and those that run on it. An array, a job with *--nodes* or
-	a family (*mosix-spread*(7)) is one row that sums its members. These are the fields:
+	List the jobs whose home is this node, and those that run on it. An array, a job with *--nodes*, or
+	a _family_ (a job with *--spread* and its children) is one row that sums its members. These are the fields:
 
 |[ *job*, *name*, *user*, *command*, *state*
 :< number, name, owner, command line, state
@@ -98,7 +99,7 @@ whose home is this node. They also filter the list of *ps*.
 |  *submitted*, *tries*
 :  when the job was queued; how often it has started
 |  *saved*, *unsaved*
-:  when the job was last saved; why the last try has failed
+:  when the job was last saved; why the last checkpoint has failed
 
 *top* [*-atA*] [*-d* _SECONDS_] [*-o* _FIELDS_] [*-s* _FIELD_] [*-b*] [*-n* _N_]
 	Show a live list like that of *ps*. *P* sorts by CPU, *M* by memory, *T* by time, *D* by demand, *N* by
@@ -144,8 +145,8 @@ whose home is this node. They also filter the list of *ps*.
 	if a signal killed the job, 124 if it reached its time limit, 125 if it was lost or its result
 	is unknown, and 127 if there is no such job. A result stays available for a week.
 
-	*--name* without *--waiting* also counts the jobs that have ended in that week, so use a new name
-	for each run. The other options choose only jobs that have not ended.
+	*--name* also finds the jobs that have ended in that week, so use a new name for each run. With *--waiting*,
+	or without *--name*, the options choose only jobs that have not ended.
 
 	*wait* also prints the _notices_ of a detached job, which are the warnings that *mosix-run* would have
 	printed. A job keeps its first eight and its last eight.

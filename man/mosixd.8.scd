@@ -43,8 +43,8 @@ The daemon can be stopped, restarted, upgraded or killed at any time. Jobs, thei
 mounted file systems lose nothing. Until it is back, no job can start or move on that node, and no job's end is
 reported. *systemctl stop mosixd* does not remove guests from a node.
 
-When a node reboots, its running jobs end, except for detached jobs on other nodes. Those block when they
-need its files, and continue when it returns. So run *mosixctl drain* before a reboot.
+A reboot ends the jobs that run on the node, so run *mosixctl drain* first. It also ends the node's own jobs elsewhere,
+unless they are detached. Those wait until the node returns.
 
 After a power cut at home, those jobs may have lost their last writes (*mosix-consistency*(7)). Their next *fsync*(2)
 then fails with EIO, unless they have moved since.
@@ -61,7 +61,7 @@ Jobs keep running in the meantime. *mosixctl nodes* shows which nodes still have
 
 _doc/manual/setup.md_ has the steps. A release with another protocol needs *mosixctl upgrade* first.
 
-Any other is installed under running jobs. When the daemon starts or reloads, it replaces *mosix-mfsd*(8),
+You can install any other release while jobs run. When the daemon starts or reloads, it replaces *mosix-mfsd*(8),
 *mosix-mfs*(8) and *mosix-relay*(8) as soon as that harms no job. The daemon itself gets new code only from a restart,
 and the *mosix-guest*(8) of a job only from a move. *mosixctl check* names all that still run old code.
 
@@ -88,13 +88,13 @@ to finish a move stays frozen. A node that answers nobody counts as dead within 
 Jobs run in _mosix-jobs.service_; stopping it does not end them. There, niced jobs give way to the programs of the
 node's users, and *systemd-oomd*(8) can choose single jobs. *MemoryMax=* and *CPUQuota=* on that unit make the node smaller.
 
-Jobs run in _mosixd.service_ instead, without these advantages:
+In two cases, jobs run in _mosixd.service_ instead, without these advantages:
 
-- if you have limited _mosixd.service_ or _system.slice_, as with *MemoryMax=*, *CPUQuota=* or
-  *AllowedCPUs=*, or have given that service a weight, so that this covers the jobs;
-- if _mosix-jobs.service_ does not run. Stop it and then mask it if other settings of
-  _mosixd.service_, such as *IPAddressDeny=*, are to cover the jobs. Keep that order, because
-  systemd kills all processes of a masked unit when it stops.
+- You have given _mosixd.service_ a weight, or have limited it or _system.slice_, as with *MemoryMax=*, *CPUQuota=* or
+  *AllowedCPUs=*. These settings then cover the jobs.
+- _mosix-jobs.service_ does not run. Use this to apply other settings of _mosixd.service_ to jobs, such as
+  *IPAddressDeny=*. Stop the unit first and mask it afterwards, because systemd kills all processes of a masked unit
+  when it stops.
 
 A node changes between the two places only when it has no job, so drain it.
 
@@ -116,7 +116,7 @@ _/etc/mosix/cluster.key_
 	The cluster key: 64 hexadecimal digits, mode 0600.
 
 _/run/mosix/control.sock_, _jobs_, _guests_
-	The socket for user commands, and the journal of this node's jobs and copies.
+	The socket for user commands, and the journal of this node's jobs and guests.
 
 _/var/lib/mosix/job.seq_, _/var/lib/mosix/move.seq_
 	The next job number and the next move number. If one of these files is lost, stop *mosixd*,
@@ -150,8 +150,8 @@ _/var/spool/mosix/mosix-scratch/_
 	another disk at _/var/spool/mosix_.
 
 _/var/lib/mosix/checkpoint.key_
-	The key for checkpoints. *Back up this file*: without it, you can restore only checkpoints
-	in format 2, while the cluster key stays the same (*mosix-checkpoints*(7)).
+	The key for checkpoints. *Back up this file*: you need it for checkpoints from before a change of the cluster key
+	(A NEW HOME in *mosix-checkpoints*(7)).
 
 # DIAGNOSTICS
 

@@ -66,7 +66,7 @@ settings stay.
 *grace* = _SECONDS_
 	How long jobs outlive a lost node. A job that has lost its home is frozen after this time, and killed after
 	twice this time. Its home gives it up 10 seconds later. A detached job is given up only after a week,
-	unless home can recover it. The value must be the same on all nodes. Default: 120.
+	unless it has *--recover* or *--retry*. The value must be the same on all nodes. Default: 120.
 
 # [GUESTS]
 
@@ -107,12 +107,12 @@ groups that its user has lost meanwhile.
 
 *allow* = _USER_, *@*_GROUP_, ...
 	Only these users, and the members of these groups, may have jobs here. Give names or numbers.
-	Put a name with blanks in quotes: *"@domain users"*. Only its UID matches a user who has no
-	account on this node. An empty list admits only root. Default: everybody.
+	Put a name with blanks in quotes: *"@domain users"*. For a user who has no
+	account on this node, give the UID. An empty list admits only root. Default: everybody.
 
 The other settings limit the combined resource use of each user's jobs on this node, whatever their
 home. Root is exempt. A changed limit applies at a reload, but not to jobs that came while no limit was set.
-The limits need the *memory*, *pids* and *cpu* controllers of control groups.
+The limits need the *memory*, *pids* and *cpu* controllers of control groups. No setting limits how long a job runs.
 
 *memory* = _MIB_
 	Beyond this much memory, the kernel's OOM killer ends processes. Jobs under this limit get
@@ -131,8 +131,8 @@ The limits need the *memory*, *pids* and *cpu* controllers of control groups.
 	declared *--memory*, it gets no more than that and no swap; beyond it, the kernel ends a process. A
 	reload applies this to running jobs. Default: *no*.
 
-	The limit on memory spares a job with *--spread*, and one that is already larger when it arrives or at the
-	reload. The processes that leave with *--spread* get neither limit.
+	A job gets no limit on memory if it has *--spread*, or if it already exceeds the limit on arrival or at the
+	reload. The processes that leave with *--spread* get no limit on CPU time either.
 
 # [BALANCE]
 
@@ -142,8 +142,8 @@ The limits need the *memory*, *pids* and *cpu* controllers of control groups.
 	Default: *yes*.
 
 *home_threshold* = _LOAD_
-	New jobs stay at home while the load of this node is below this value. A load of 100 is one
-	busy process on one CPU of standard speed. Default: 50.
+	New jobs stay at home while the load of this node is below this value. 100 stands for a LOAD of
+	1.00 in *mosixctl nodes*. Default: 50.
 
 *residency* = _SECONDS_
 	The minimum time that a job stays on a node after it arrives, unless memory runs out or the
@@ -183,9 +183,8 @@ The limits need the *memory*, *pids* and *cpu* controllers of control groups.
 
 *guard_opens* = *yes* | *no*
 	With *yes*, programs here cannot open a file for reading and writing (EPERM) while another node has it
-	mapped, other than in a job that can come home. That protects the file on kernels that cannot refuse the
-	second mapping; see MAPPINGS in
-	*mosix-mfs*(8). It applies to files that other nodes open from then on. Default: *no*.
+	mapped. The mapping of a job that can come home does not count. The setting protects the file on kernels that cannot
+	refuse a second mapping (MAPPINGS in *mosix-mfs*(8)). It applies to files that other nodes open from then on. Default: *no*.
 
 *sealed_trees* = *yes* | *no*
 	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
@@ -199,12 +198,12 @@ The limits need the *memory*, *pids* and *cpu* controllers of control groups.
 	can crash, or programs can see wrong links and miss new files. Default: *no*.
 
 *own_nfs* = *yes* | *no*
-	With *yes*, a job of this node that starts on another node uses that node's own mount of
-	an NFS export, if both have it at the same path. That is faster, but the job and this node
-	are then two clients of NFS: each may miss the other's new files for up to a minute, and
-	they share no FIFOs or sockets there. If this node mounts such an export, every job that starts
-	elsewhere is locked there, as with
-	*mosix-run -L*. If you unlock and move it, it may miss its own new files for as long. The setting does not
+	With *yes*, a job of this home that starts on another node uses NFS directly, if both nodes mount the export
+	at the same path. That is faster, but the job and its home may miss each other's new files for up to a minute, and
+	they share no FIFOs or sockets there.
+
+	If home mounts such an export, each job that starts elsewhere stays on its node, as with *mosix-run -L*. If you unlock
+	and move the job, it may miss its own new files for a minute. The setting does not
 	apply to jobs with *--spread*, or to an automounter's directories. Default: *no*.
 
 # [NETWORK]
