@@ -226,6 +226,8 @@ restart of the daemon.
 	unless it has *-W*; an interrupt ends only the wait. It exits with 1, and names the jobs, if some
 	cannot leave or would end when the node is switched off.
 
+	A drained home still takes the children of its families, and its own jobs from another drained node.
+
 *expel* [*-jqW*] [_NODE_]
 	Move the node's guests away, and wait as *drain* does. *unblock* cancels this.
 
