@@ -100,10 +100,10 @@ static const struct subcommand subcommands[] = {
 	 "is TERM. KILL ends all processes of the job. Either ends a waiting job.",
 	 "mosixctl kill 1.17\nmosixctl kill -USR1 1.17\nmosixctl kill --waiting"},
 	{"wait", ctl_wait, "jq" CTL_CHOICE, "PID|JOB...", "wait until jobs have ended",
-	 "Waits until the jobs have ended, and exits with the status of the last one. The\n"
-	 "status is 128 plus the signal number if a signal killed the job, 125 if the job\n"
-	 "was lost, 127 if there is no such job, and 3 if mosixd is not running.\n"
-	 "If options choose the jobs, the status is 0 however they end.",
+	 "Waits until the jobs have ended, and exits with the status of the last one that\n"
+	 "has failed, or with 0. The status is 128 plus the signal number if a signal\n"
+	 "killed the job, 125 if the job was lost, 127 if there is no such job, and 3 if\n"
+	 "mosixd is not running.",
 	 "id=$(mosix-run -d ./batch) && mosixctl wait $id\nmosixctl wait --name night"},
 	{"lock", ctl_lock, "j" CTL_CHOICE, "PID|JOB...", "keep jobs where they are",
 	 "Keeps jobs where they are until 'unlock'. Even 'migrate' does not move them.", NULL},
