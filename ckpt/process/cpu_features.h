@@ -5,8 +5,7 @@
  * all nodes on which it has run.
  *
  * That node may have more registers, or store them differently, if it adapts the job to that
- * (ckpt/state/register_areas.h). Older releases neither do so nor tell their successor that it
- * must.
+ * (ckpt/state/register_areas.h).
  */
 #ifndef MOSIX_CKPT_PROCESS_CPU_FEATURES_H
 #define MOSIX_CKPT_PROCESS_CPU_FEATURES_H
