@@ -212,6 +212,25 @@ open_parked() {
 	ledger_ends_well 0
 }
 
+# The library in that make starts each line through mosix-line.
+make_build() {
+	begin build
+	printf '%s\n' 'all: first ; echo "$$0" two | sort >>result' "first: ; : >ready; $await_go; echo one >result" |
+		here sh -c 'cat >Makefile'
+	job=$(here mosix-run -d -o errors -n n1 mosix-make)
+	wait_for 60 here test -e ready
+	save
+	kill_job
+}
+
+open_build() {
+	at build
+	restore
+	here touch go
+	ends_with 0
+	has result "one /bin/sh two"
+}
+
 # ---------------------------------------------------------------- records and accounts
 
 usage() { lab sh n1 mosixctl usage --json --by user | sed -n '/"bob"/,/}/p' | grep -E '"(jobs|cpu_usec)"'; }
@@ -312,6 +331,7 @@ kinds=(
 	"0.4.0:pool:a checkpoint of a Python pool"
 	"0.4.0:parked:a parked job"
 	"0.2.0:records:the record and account of an ended job"
+	"0.9.0:build:a checkpoint of mosix-make"
 	"0.9.0:marks:a lost copy and a leftover scratch folder"
 	"0.2.0:batch:a state file of mosix-batch"
 	"0.9.0:array:an array that has begun"
