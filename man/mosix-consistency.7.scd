@@ -123,9 +123,11 @@ processes.
 
 If the device or inode number of an open file changes, SQLite refuses to write or loses committed rows, and
 gfortran's second OPEN overwrites the earlier records. A job keeps the numbers of its home's files, so it can move
-with open databases. That does not hold in its own _/dev/shm_, in _same_trees_, or with *--no-tether*. MOSIX then
-refuses the move or warns, unless the job has mapped the file for writing. *mosix-run --renumber-files* allows the
-move. That is safe if the job only reads its database, or opens it anew before it writes.
+with open databases.
+
+The numbers do change in a job's own _/dev/shm_, in _same_trees_, and with *--no-tether*. MOSIX refuses a move,
+or warns, if such a file is open for update and not mapped for writing. *mosix-run --renumber-files* allows
+the move. That is safe if the job only reads its database, or opens it anew before it writes.
 
 # CRASHES AND POWER LOSS
 

@@ -20,7 +20,7 @@ _doc/manual/versions.md_ lists, and an upgrade on all.
 A program that a user may execute but not read runs only on the node that stores it. Jobs can run such programs
 from their home's *sealed_trees* (*mosixd.conf*(5)).
 
-For the files of a third node, the jobs of each other home count as a client of their own.
+Jobs of different homes share a third node's files as if they ran on different nodes.
 
 FIFOs and sockets connect only processes on the same node. A user who lacks permission for one can still open it, but
 reaches nobody there.
