@@ -129,6 +129,8 @@ static const struct message_info table[] = {
 	ROW(PARK_REFUSED,        D(park_request),        2 * KIB,     0,          PEER),
 
 	ROW(MOUNT_RULES,         D(mount_rules),         LARGE,       0,          PEER),
+	ROW(FENCES,              D(fences),              LARGE,       0,          PEER),
+	ROW(FENCES_ACK,          D(fences),              SMALL,       0,          PEER),
 
 	ROW(JOB_START,           D(job_start),           JOB_MAX,     FROM_USER,  FROM_USER),
 	ROW(JOB_START_RESULT,    D(job_start_result),    SMALL,       0,          TO_USER),
