@@ -21,6 +21,7 @@
 #include "daemon/copies/copies.h"
 #include "daemon/copies/usage.h"
 #include "daemon/home/ended/end.h"
+#include "daemon/home/family.h"
 #include "daemon/home/jobs.h"
 #include "daemon/queue/commands.h"
 #include "daemon/sample/sample.h"
@@ -407,9 +408,8 @@ static void add_copy(struct job_rows *rs, struct copy *c)
 static uint64_t requester_root(struct mosixd *d, const struct requester *who)
 {
 	const struct client *c = clients_find(d, who->client_serial);
-	const struct job *member = c ? jobs_find(d, c->inside) : NULL;
 
-	return member ? root_of(member) : 0;
+	return c ? family_root_of(d, c->inside) : 0;
 }
 
 void report_jobs(struct mosixd *d, const struct requester *who, bool all, bool tree, uint64_t from)

@@ -328,7 +328,7 @@ static uint64_t job_of_pid(struct mosixd *d, const struct requester *who, pid_t 
 		return who->uid && who->uid != j->spec->uid ? 0 : j->id;
 	c = inside ? NULL : copies_find_pid(d, pid);
 	if (!c)
-		return inside ? 0 : queue_job_of_pid(who, pid);
+		return queue_job_of_pid(asker, who, pid);
 	return who->uid && who->uid != c->uid ? 0 : c->key.job;
 }
 

@@ -33,6 +33,15 @@ static struct job *find_root(struct mosixd *d, uint64_t member)
 	return j && j->spec->parent ? jobs_find(d, j->spec->parent) : j;
 }
 
+uint64_t family_root_of(struct mosixd *d, uint64_t member)
+{
+	const struct job *j = jobs_find(d, member);
+
+	if (!j)
+		return 0;
+	return j->spec->parent ? j->spec->parent : j->id;
+}
+
 static int check_member(const Mosix__JobStart *m, struct err *e)
 {
 	const Mosix__JobSpec *s = m->spec;

@@ -26,6 +26,8 @@ int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e);
 int family_readmit(const struct job *root, Mosix__JobSpec *s, struct err *e);
 /* Returns the member in which the deputy of @child runs. */
 uint64_t family_host_of(const Mosix__JobSpec *child);
+/* Returns the root of the family of @member, which may be that job itself; 0 if it is unknown. */
+uint64_t family_root_of(struct mosixd *d, uint64_t member);
 /* True if @root has a child that has not ended. */
 bool family_has_children(const struct job *root);
 /* Returns the member whose first process has @pid, as the job @inside sees it; or NULL. */

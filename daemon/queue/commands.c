@@ -103,9 +103,9 @@ void queue_announce(struct mosixd *d, const struct requester *who, bool all, Mos
 	m->waiting_from = 1;
 }
 
-uint64_t queue_job_of_pid(const struct requester *who, pid_t pid)
+uint64_t queue_job_of_pid(const struct client *asker, const struct requester *who, pid_t pid)
 {
-	const struct waiting_job *w = deputies_find_job(pid);
+	const struct waiting_job *w = asker ? deputies_find_job_for(asker, pid) : NULL;
 
 	return w && may_control(who, w->record->uid) ? w->record->job : 0;
 }
@@ -240,9 +240,8 @@ void queue_signal_waiting(struct mosixd *d, const struct requester *who, const M
 		uint64_t job = m->targets[i];
 		struct waiting_job *w;
 
-		/* Other nodes and families have their own PIDs. */
-		if (job <= INT32_MAX && asker && !asker->inside)
-			job = queue_job_of_pid(who, (pid_t)job);
+		if (job <= INT32_MAX)
+			job = queue_job_of_pid(asker, who, (pid_t)job);
 		w = waiting_find(job);
 		if (w && w->array && may_control(who, w->record->uid)) {
 			if (signal_waiting_tasks(d, w, who->uid, m->signal))

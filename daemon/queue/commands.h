@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include "daemon/base/clients.h"
 #include "daemon/cluster/requester.h"
 
 /* Returns false, without an answer, if the request about @job is not one for the queue. */
@@ -23,7 +24,10 @@ unsigned int queue_end_user(struct mosixd *d, uint32_t uid);
 void queue_list(struct mosixd *d, const struct requester *who, bool all, uint64_t from);
 /* Tells in the answer to a plain OP_PS whether there are such jobs. */
 void queue_announce(struct mosixd *d, const struct requester *who, bool all, Mosix__Reply *m);
-/* Returns the waiting job whose deputy is @pid, if the requester may see it; or 0. */
-uint64_t queue_job_of_pid(const struct requester *who, pid_t pid);
+/*
+ * Returns the waiting job whose deputy @asker sees as @pid, if @who may control it; or 0. @asker is
+ * NULL for a request from another node, whose PIDs mean nothing here.
+ */
+uint64_t queue_job_of_pid(const struct client *asker, const struct requester *who, pid_t pid);
 
 #endif

@@ -7,8 +7,13 @@
 #include "common/cleanup.h"
 #include "common/user_count.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/home/family.h"
 
 #define DEPUTIES_PER_USER 4096 /* each takes a descriptor */
+
+struct family_pid {
+	uint64_t root, pid;
+};
 
 static struct waiting_deputy {
 	struct mosixd *d;
@@ -17,8 +22,9 @@ static struct waiting_deputy {
 	uint64_t client; /* its serial; 0: none */
 	struct ev_io watcher;
 	deputy_died_fn *died;
-	UT_hash_handle hh;
-} *deputies;
+	struct family_pid inner; /* root 0: it is not in family_deputies */
+	UT_hash_handle hh, by_inner;
+} *deputies, *family_deputies;
 
 static struct user_count *per_user;
 
@@ -83,17 +89,45 @@ void deputies_remove(const struct waiting_job *w)
 	if (!x)
 		return;
 	HASH_DEL(deputies, x);
+	if (x->inner.root)
+		HASH_DELETE(by_inner, family_deputies, x);
 	user_count_remove(&per_user, w->record->uid);
 	ev_io_stop(x->d->loop, &x->watcher);
 	process_close(&x->process);
 	free(x);
 }
 
+static struct waiting_job *job_of(const struct waiting_deputy *x)
+{
+	return x && !process_has_ended(&x->process) ? x->job : NULL;
+}
+
 struct waiting_job *deputies_find_job(pid_t pid)
 {
-	const struct waiting_deputy *x = find_pid(pid);
+	return job_of(find_pid(pid));
+}
 
-	return x && !process_has_ended(&x->process) ? x->job : NULL;
+void deputies_note_family(const struct waiting_job *w, const struct client *c, uint32_t pid)
+{
+	struct waiting_deputy *x = deputy_of(w);
+
+	if (!x || x->inner.root)
+		return;
+	x->inner = (struct family_pid){family_root_of(c->d, c->inside), pid};
+	if (x->inner.root)
+		HASH_ADD(by_inner, family_deputies, inner, sizeof(x->inner), x);
+}
+
+struct waiting_job *deputies_find_job_for(const struct client *asker, pid_t pid)
+{
+	const struct family_pid key = {family_root_of(asker->d, asker->inside), (uint64_t)pid};
+	struct waiting_deputy *x;
+
+	if (!asker->inside)
+		return deputies_find_job(pid);
+	/* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): all bytes are set */
+	HASH_FIND(by_inner, family_deputies, &key, sizeof(key), x);
+	return job_of(x);
 }
 
 void deputies_attach(const struct waiting_job *w, struct client *c)

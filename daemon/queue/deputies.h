@@ -17,6 +17,10 @@ int deputies_add(struct mosixd *d, struct waiting_job *w, deputy_died_fn *died);
 void deputies_remove(const struct waiting_job *w);
 /* Returns the job for which the process @pid waits, or NULL. */
 struct waiting_job *deputies_find_job(pid_t pid);
+/* A family has its own PIDs. If @c, the deputy of @w, is inside one, notes its @pid there. */
+void deputies_note_family(const struct waiting_job *w, const struct client *c, uint32_t pid);
+/* Like deputies_find_job(), for the process that @asker sees as @pid. */
+struct waiting_job *deputies_find_job_for(const struct client *asker, pid_t pid);
 
 /* Notes the connection of the deputy of @w, or with NULL that it does not answer. */
 void deputies_attach(const struct waiting_job *w, struct client *c);

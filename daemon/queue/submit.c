@@ -255,6 +255,7 @@ static int add_job(struct client *c, Mosix__JobStart *m, struct err *e)
 		return err_sys(e, r, "cannot queue the job (use --detach for thousands of jobs)");
 	}
 	deputies_attach(w, c);
+	deputies_note_family(w, c, m->pid);
 	c->pending_requests++;
 	x = steal_ptr(fresh);
 	*x = (struct submission){
@@ -267,8 +268,11 @@ static int take_request(struct client *c, Mosix__JobStart *m, int *bundle, struc
 {
 	struct waiting_job *w = m->spec->detach ? NULL : deputies_find_job(c->process.pid);
 
-	if (w && w->record->uid == c->uid && turns_bar_deputy(w, c))
-		return 0;
+	if (w && w->record->uid == c->uid) {
+		deputies_note_family(w, c, m->pid); /* a restart of the daemon forgets it */
+		if (turns_bar_deputy(w, c))
+			return 0;
+	}
 	if (job_check_request(c, m, *bundle, e) < 0 || check_options(m, e) < 0)
 		return -EINVAL;
 	if (w && w->record->uid == c->uid) {

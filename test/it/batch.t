@@ -191,22 +191,28 @@ interrupted() {
 try "after ^C no more lines start" interrupted 1
 try "a second ^C ends the jobs" interrupted 2
 
-# Another job holds all CPUs of n2.
+# waits_in_queue [WRAPPER...]: interrupts a batch while another job holds all CPUs of n2
 waits_in_queue() {
 	local holder
 	trap 'end_jobs_of alice' EXIT
 	holder=$(on_n1 mosix-run -q -d -o /dev/null -n n2 --cpus "$(lab sh n2 nproc)" sleep 1000)
 	wait_for 60 on_n1 sh -c "mosixctl ps | grep -E '$holder .*running'"
 	on_n1 sh -c 'rm -f never; yes "echo >never" | head -n 2 >lines; echo $$ >pid
-		exec env --default-signal=INT mosix-batch -r n2 lines' 2>"$test_tmp/err" &
-	wait_for 20 on_n1 sh -c '[ "$(mosixctl ps | grep -c waiting)" = 2 ]'
+		exec env --default-signal=INT "$@" mosix-batch -r n2 lines' sh "$@" 2>"$test_tmp/err" &
+	wait_for 60 on_n1 sh -c '[ "$(mosixctl ps | grep -c waiting)" = 2 ]'
 	on_n1 sh -c 'kill -INT $(cat pid)'
-	fails wait $!
+	wait_for 60 test -s "$test_tmp/err"
 	assert_match "$(cat "$test_tmp/err")" '^mosix-batch: 2 of 2 lines were not started'
+	fails wait $!
 	on_n1 test ! -e never
+}
+try "lines wait for a free CPU, and ^C takes them out of the queue" waits_in_queue
+try "so it does inside a job" waits_in_queue mosix-run --spread
+
+inside_queued_job() {
 	assert_eq "$(on_n1 timeout 100 mosix-run -q --spread --cpus "$(lab sh n1 nproc)" mosix-batch -r n1 <<<'echo inner')" inner
 }
-try "lines wait for a free CPU, unless they are part of a queued job; ^C takes them out of the queue" waits_in_queue
+try "inside a job of the queue, lines do not wait for the CPUs that it holds" inside_queued_job
 
 jobs_end_with_batch() {
 	on_n1 sh -c 'printf "%s\n" "echo \$\$ >pid1; sleep 100" "sleep 100" >lines; rm -f pid1; mosix-batch lines & echo $! >pid; wait' &
