@@ -81,7 +81,7 @@ enum mfs_op {
 	MFS_OP_TMPFILE = 32,   /* file, a: flags, b: mode -> attr */
 	MFS_OP_REOPEN = 33,    /* like OPEN, for a file already open; b: ms without a connection */
 	MFS_OP_OPENDIR = 34,   /* file: new number */
-	MFS_OP_RELEASE = 35,   /* file; with a node, it may wait for records on that mount */
+	MFS_OP_RELEASE = 35,   /* file */
 	MFS_OP_READ = 36,      /* file, a: offset, b: size -> data */
 	MFS_OP_WRITE = 37,     /* file, a: offset; data -> a: bytes written */
 	MFS_OP_READDIR = 38,   /* file or 0, a: offset, b: size -> a: 1 = no more; entries */

@@ -13,9 +13,10 @@
 #include <unistd.h>
 
 #include "common/net/cluster_key.h"
+#include "common/protocol.h"
 #include "common/scope_lock.h"
 
-#define MAGIC 0x315354415453464dull
+#define MAGIC (0x305354415453464dull + ((uint64_t)MOSIX_PROTOCOL << 56))
 #define HEAD_SIZE 4096u
 
 static_assert(sizeof(struct state_head) <= HEAD_SIZE, "the tables follow the head");
@@ -48,26 +49,11 @@ struct state_head *state_head(void)
 	return head;
 }
 
-static struct state_table *later_table(int kind)
-{
-	return kind == STATE_DENIED ? &head->denied : &head->writes;
-}
-
-static uint32_t *size_of(int kind)
-{
-	return kind < STATE_FIRST_KINDS ? &head->sizes[kind] : &later_table(kind)->size;
-}
-
-static _Atomic uint32_t *used_of(int kind)
-{
-	return kind < STATE_FIRST_KINDS ? &head->used[kind] : &later_table(kind)->used;
-}
-
-static size_t total_size(int end)
+static size_t total_size(void)
 {
 	size_t size = HEAD_SIZE;
 
-	for (int k = 0; k < end; k++)
+	for (int k = 0; k < STATE_KINDS; k++)
 		size += (size_t)kinds[k].size * kinds[k].count;
 	return size;
 }
@@ -79,7 +65,7 @@ static int init_head(void)
 	if (r < 0)
 		return r;
 	for (int k = 0; k < STATE_KINDS; k++)
-		*size_of(k) = kinds[k].size;
+		head->sizes[k] = kinds[k].size;
 	head->magic = MAGIC;
 	return 0;
 }
@@ -89,18 +75,15 @@ static int check_head(void)
 	if (head->magic != MAGIC || head->init_len > STATE_INIT_MAX ||
 	    head->lock_wait_count > STATE_LOCK_WAITS_MAX)
 		return -EINVAL;
-	for (int k = 0; k < STATE_KINDS; k++) {
-		if (k >= STATE_FIRST_KINDS && !*size_of(k))
-			*size_of(k) = kinds[k].size;
-		if (*size_of(k) != kinds[k].size || *used_of(k) > kinds[k].count)
+	for (int k = 0; k < STATE_KINDS; k++)
+		if (head->sizes[k] != kinds[k].size || head->used[k] > kinds[k].count)
 			return -EINVAL;
-	}
 	return 0;
 }
 
 static void collect_free(enum state_kind kind)
 {
-	for (uint64_t n = *used_of(kind); n-- > 0;) {
+	for (uint64_t n = head->used[kind]; n-- > 0;) {
 		struct free_rec *f = state_at(kind, n);
 
 		if (!f->id) {
@@ -110,7 +93,7 @@ static void collect_free(enum state_kind kind)
 	}
 }
 
-/* Grows a new file, or a stored one with fewer kinds of records. */
+/* Grows a new file. */
 static int resize(int fd, size_t size)
 {
 	struct stat st;
@@ -119,15 +102,14 @@ static int resize(int fd, size_t size)
 		return -errno;
 	if (st.st_size == (off_t)size)
 		return 0;
-	if (st.st_size != 0 && (size_t)st.st_size != total_size(STATE_FIRST_KINDS) &&
-	    (size_t)st.st_size != total_size(STATE_WRITES))
+	if (st.st_size != 0)
 		return -EINVAL;
 	return ftruncate(fd, (off_t)size) < 0 ? -errno : 0;
 }
 
 int state_open(int fd)
 {
-	const size_t size = total_size(STATE_KINDS);
+	const size_t size = total_size();
 	uint8_t *at;
 	int r = resize(fd, size);
 
@@ -151,7 +133,7 @@ int state_open(int fd)
 
 void *state_at(enum state_kind kind, uint64_t number)
 {
-	if (number >= *used_of(kind))
+	if (number >= head->used[kind])
 		return NULL;
 	return tables[kind] + number * kinds[kind].size;
 }
@@ -169,8 +151,8 @@ void *state_take(enum state_kind kind)
 	f = freed[kind];
 	if (f)
 		freed[kind] = f->next;
-	else if (*used_of(kind) < kinds[kind].count)
-		f = state_at(kind, (*used_of(kind))++);
+	else if (head->used[kind] < kinds[kind].count)
+		f = state_at(kind, head->used[kind]++);
 	pthread_mutex_unlock(&lock);
 	if (f)
 		memset(f, 0,
@@ -194,7 +176,7 @@ int state_each(enum state_kind kind, int (*fn)(void *rec))
 {
 	int last_error = 0;
 
-	for (uint64_t n = 0; n < *used_of(kind); n++) {
+	for (uint64_t n = 0; n < head->used[kind]; n++) {
 		struct free_rec *f = state_at(kind, n);
 		const int r = f->id ? fn(f) : 0;
 

@@ -26,8 +26,7 @@ enum state_kind {
 	STATE_FILES,
 	STATE_LOCKS,
 	STATE_NAMES,
-	STATE_FIRST_KINDS, /* number of kinds in the first format, which is still accepted */
-	STATE_DENIED = STATE_FIRST_KINDS,
+	STATE_DENIED,
 	STATE_WRITES,
 	STATE_KINDS,
 };
@@ -101,23 +100,16 @@ struct lock_wait {
 	uint64_t request[12];
 };
 
-struct state_table {
-	uint32_t size;
-	_Atomic uint32_t used;
-};
-
 struct state_head {
 	uint64_t magic;
-	uint32_t sizes[STATE_FIRST_KINDS];
-	_Atomic uint32_t used[STATE_FIRST_KINDS]; /* records that were ever used */
-	uint8_t session[MFS_SESSION_SIZE];        /* this client's id at all servers */
-	uint64_t last_id;                         /* the last inode number given out */
-	_Atomic uint32_t init_len;                /* 0: the kernel's INIT was not answered yet */
+	uint32_t sizes[STATE_KINDS];
+	_Atomic uint32_t used[STATE_KINDS]; /* records that were ever used */
+	uint8_t session[MFS_SESSION_SIZE];  /* this client's id at all servers */
+	uint64_t last_id;                   /* the last inode number given out */
+	_Atomic uint32_t init_len;          /* 0: the kernel's INIT was not answered yet */
 	uint8_t init[STATE_INIT_MAX];
-	struct state_table denied;
 	int32_t backing_id; /* see cache/refused_mappings.c; 0: none */
-	struct state_table writes;
-	bool drained; /* the last process has left no request open but lock_waits */
+	bool drained;       /* the last process has left no request open but lock_waits */
 	uint32_t lock_wait_count;
 	struct lock_wait lock_waits[STATE_LOCK_WAITS_MAX];
 	_Atomic bool sealed_has_init;  /* the sealed mount's INIT was answered */

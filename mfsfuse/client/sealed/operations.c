@@ -131,11 +131,11 @@ static void sealed_fsync(fuse_req_t req, fuse_ino_t ino, int datasync, struct fu
 		client_fsync(req, ino, datasync, fi);
 }
 
-/* Like imply(). An earlier version may have opened the directory; a made-up one needs no file. */
+/* Like imply(). A made-up directory needs no file. */
 static bool imply_lister(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 			 struct file **ret_pinned)
 {
-	_cleanup_inode_ struct inode *dir = fi->fh ? NULL : served_inode(ino);
+	_cleanup_inode_ struct inode *dir = served_inode(ino);
 
 	if (!dir || dir->fh.kind == MFS_FH_EMPTY)
 		return true;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Writes and reads the memory file of saved_sessions.h. It is a list of records, each with a kind
- * and a length; a session's records follow its own. The next version reads them: add fields only at
- * the end of a record, where a reader finds zeros if they are missing.
+ * and a length; a session's records follow its own.
  */
 #include "mfsfuse/server/upgrade/saved_sessions.h"
 
