@@ -295,5 +295,5 @@ int forward_frame(struct relay *r, uint32_t from, const struct chan_frame *f)
 		copies_take_handover(r, &p.h, f->body + FRAME_HEADER, f->len - FRAME_HEADER);
 	else if (f->type == FRAME_HINT && from == p.h.home)
 		take_hint(r, &p.h);
-	return 0; /* a newer relay may send frames that we do not know */
+	return 0;
 }

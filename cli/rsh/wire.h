@@ -3,8 +3,6 @@
  * How mosix-rsh finds the mosix-rshd of a part, and what they exchange. No daemon takes part. The
  * job's key gives both the TLS key and a few ports, and the server listens on the first free one.
  * The TLS identity is the part's address, so nobody can pass a call on to another part.
- *
- * An upgrade may replace mosix-rsh while a server runs, so only add frames.
  */
 #ifndef MOSIX_CLI_RSH_WIRE_H
 #define MOSIX_CLI_RSH_WIRE_H

@@ -16,7 +16,6 @@
 #include "common/rights/confine.h"
 #include "common/system/child.h"
 
-/* Guests and their workers outlive an upgrade, so later releases must still take these two. */
 struct request {
 	uint8_t server;
 	char identity[STREAM_IDENTITY_MAX + 1];

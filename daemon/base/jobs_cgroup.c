@@ -36,7 +36,6 @@ static struct {
 	struct place own, top;
 	const struct place *place;
 	char path[CGROUP_PATH_MAX];
-	bool may_have_old_helpers;
 	uint32_t weight;
 	uint64_t ceiling_bytes;
 } jobs;
@@ -77,8 +76,8 @@ static bool has_own_weight(const char *group)
 
 static bool is_top_usable(void)
 {
-	if (!*jobs.top.unit || jobs.may_have_old_helpers || has_limit(jobs.own.unit) ||
-	    has_own_weight(jobs.own.unit) || has_limit(cgroup_below(jobs.own.unit, "..").s))
+	if (!*jobs.top.unit || has_limit(jobs.own.unit) || has_own_weight(jobs.own.unit) ||
+	    has_limit(cgroup_below(jobs.own.unit, "..").s))
 		return false;
 	/* systemd removes the cgroup of a unit without a process as soon as it is empty. */
 	return cgroup_pids(cgroup_below(jobs.top.unit, "main").s, NULL, 0) > 0 ||
@@ -141,14 +140,10 @@ int jobs_cgroup_init(const char *service, const char *service_name, struct err *
 	jobs.top = jobs.own;
 	if (!cgroup_to_jobs_unit(jobs.top.unit) || !cgroup_to_jobs_unit(jobs.top.unit_name))
 		*jobs.top.unit = '\0';
-	jobs.may_have_old_helpers = cgroup_pids(cgroup_below(service, "guests").s, NULL, 0) > 0;
 	/* A guest of the earlier daemon may be about to make its cgroup in the existing group. */
-	if (exists(&jobs.top) && !has_copies(&jobs.own)) {
+	if ((exists(&jobs.top) && !has_copies(&jobs.own)) ||
+	    (!exists(&jobs.own) && is_top_usable()))
 		p = &jobs.top;
-		jobs.may_have_old_helpers = false;
-	} else if (!exists(&jobs.own) && is_top_usable()) {
-		p = &jobs.top;
-	}
 	r = settle(p, e);
 	return r < 0 ? r : 0;
 }
@@ -157,11 +152,6 @@ void jobs_cgroup_done(void)
 {
 	jobs_cgroup_set_weight(WEIGHT_FULL);
 	jobs_cgroup_set_ceiling(0);
-}
-
-void jobs_cgroup_note_new_helpers(void)
-{
-	jobs.may_have_old_helpers = false;
 }
 
 int jobs_cgroup_prepare(bool is_unused, struct err *e)

@@ -4,8 +4,8 @@
  *
  * It lies in mosix-jobs.service, at the top of the hierarchy, where its weight counts against the
  * owner's programs, and each copy has its own memory cgroup. It lies in mosixd's own service if
- * that unit does not run, or if the administrator has limited mosixd's, or until the jobs and
- * helpers of an earlier release are gone. Only one of the two exists at a time.
+ * that unit does not run, or if the administrator has limited mosixd's. Only one of the two
+ * exists at a time.
  */
 #ifndef MOSIX_DAEMON_BASE_JOBS_CGROUP_H
 #define MOSIX_DAEMON_BASE_JOBS_CGROUP_H
@@ -23,8 +23,6 @@ int jobs_cgroup_init(const char *service, const char *service_name, struct err *
 /* Ends the effect of jobs_cgroup_set_weight() and jobs_cgroup_set_ceiling(). */
 void jobs_cgroup_done(void);
 
-/* Notes that the programs of /mfs are of this release, and so know jobs in both places. */
-void jobs_cgroup_note_new_helpers(void);
 /*
  * Call it before a copy starts. It remakes a group that is gone, and if @is_unused it also moves
  * the group to its best place. Returns 1 if the group is new, 0 if not, or a negative errno.

@@ -51,7 +51,7 @@ int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to
 	int r = check_versions(from, to, e);
 
 	if (!needed.xsave_size)
-		needed.xsave_size = here.xsave_size; /* an older release has started the job */
+		needed.xsave_size = here.xsave_size; /* a stored job may lack it */
 	if (r == 0 && !cpu_is_suitable(&needed, &there, node_title(to->d, to->number), e))
 		r = -ENOTSUP;
 	return r;

@@ -128,7 +128,7 @@ static void resume_after_restart(struct job *j)
 	} else if (job_has_ended(j)) {
 		job_archive_end(j);
 	} else {
-		/* An older version may have started it, without a record on disk. */
+		/* The earlier daemon may have died before its last record was on the disk. */
 		(void)job_write_record(j);
 	}
 	if (job_is_starting(j))

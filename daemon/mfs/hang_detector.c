@@ -41,9 +41,9 @@ enum hang_verdict hang_detector_tick(struct hang_detector *h, unsigned int waits
 			h->early_hangs = 0;
 		return MFS_WORKS;
 	}
-	if (!h->reports_count || ++h->stalled_ticks < HUNG_TICKS)
+	if (!h->is_armed || ++h->stalled_ticks < HUNG_TICKS)
 		return MFS_WORKS;
-	h->reports_count = false; /* report each process only once */
+	h->is_armed = false;
 	if (++h->early_hangs < AGAIN_MAX)
 		return MFS_HANGS;
 	h->early_hangs = 0;

@@ -12,7 +12,7 @@
 #include "proto/mosix.pb-c.h"
 
 struct hang_detector {
-	bool reports_count;    /* the process reports how many requests it has read */
+	bool is_armed;         /* the process has greeted, and was not reported yet */
 	unsigned int has_read; /* the connections from which it has read since the last tick */
 	uint64_t fetched, sealed_fetched; /* the last reported counts */
 	unsigned int stalled_ticks; /* consecutive ticks in which it read no waiting request */

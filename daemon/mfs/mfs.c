@@ -24,7 +24,6 @@
 #include "common/system/wait_status.h"
 #include "daemon/base/connection.h"
 #include "daemon/base/instance.h"
-#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/local_socket.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
@@ -213,20 +212,10 @@ static void *unpack_frame(const struct chan_frame *f, enum phase phase)
 	return msg_unpack(message_info(f->type)->descriptor, f->body, f->len);
 }
 
-static bool are_upgrades_done(const struct mosixd *d)
-{
-	for (size_t i = 0; i < SLOTS; i++)
-		if (!mfs_upgrade_is_done(d->mfs->slots[i].upgrade))
-			return false;
-	return true;
-}
-
 static void slot_on_hello(struct mfs_slot *s, const Mosix__MfsHello *m)
 {
-	s->detector.reports_count = m->counts;
+	s->detector.is_armed = true;
 	mfs_upgrade_on_hello(s->upgrade, m);
-	if (are_upgrades_done(s->d))
-		jobs_cgroup_note_new_helpers();
 }
 
 static int slot_on_frame(struct conn *c, struct chan_frame *f)

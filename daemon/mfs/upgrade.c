@@ -43,12 +43,6 @@ static void attempt(struct replacement *r)
 	u->of.ask(u->of.slot);
 }
 
-bool mfs_upgrade_is_done(struct mfs_upgrade *u)
-{
-	return u->of.process->pidfd >= 0 && u->of.process->pid == u->greeted &&
-	       !is_needed(&u->replacement);
-}
-
 void mfs_upgrade_on_hello(struct mfs_upgrade *u, const Mosix__MfsHello *m)
 {
 	u->greeted = u->of.process->pid;

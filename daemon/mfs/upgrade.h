@@ -25,8 +25,6 @@ struct mfs_supervised {
 /* Returns NULL if out of memory. */
 struct mfs_upgrade *mfs_upgrade_new(struct mosixd *d, const struct mfs_supervised *s);
 void mfs_upgrade_free(struct mfs_upgrade *u);
-/* True if the process has greeted, and runs the installed program. */
-bool mfs_upgrade_is_done(struct mfs_upgrade *u);
 void mfs_upgrade_on_hello(struct mfs_upgrade *u, const Mosix__MfsHello *m);
 
 #endif

@@ -51,10 +51,9 @@ static int say_hello(struct chan *c, const struct dlink_ops *ops, char *postpone
 	Mosix__MfsHello m = MOSIX__MFS_HELLO__INIT;
 	int r;
 
-	m.has_server = m.has_pid = m.has_counts = true;
+	m.has_server = m.has_pid = true;
 	m.postponed = postponed;
 	m.server = ops->accept != NULL;
-	m.counts = !m.server;
 	m.pid = (int32_t)getpid();
 	r = msg_send(c, MOSIX__MSG_TYPE__MSG_MFS_HELLO, &m.base, -1);
 	return r < 0 ? r : chan_flush(c, 5000);

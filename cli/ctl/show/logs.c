@@ -151,7 +151,7 @@ static int print_output(struct ctl *ctl, const Mosix__Reply *m, struct position 
 		return 1;
 	}
 	if (!o)
-		return err_set(e, -ENOTSUP, "the job's home has a MOSIX without logs; upgrade it");
+		return err_set(e, -EPROTO, "the job's home has sent an invalid reply");
 	if (!o->path)
 		return err_set(e, -ENODATA,
 			       "job %s has no output file; mosix-run -d -o FILE gives it one",

@@ -11,7 +11,7 @@
 static void start_client(struct hang_detector *h)
 {
 	hang_detector_reset(h);
-	h->reports_count = true;
+	h->is_armed = true;
 }
 
 static void report_fetched(struct hang_detector *h, uint64_t fetched)
@@ -90,7 +90,7 @@ static void test_count_unchanged(void **state)
 	assert_int_equal(hang_detector_tick(&h, true), MFS_HANGS);
 }
 
-static void test_client_without_count(void **state)
+static void test_client_before_hello(void **state)
 {
 	struct hang_detector h = {0};
 
@@ -133,7 +133,7 @@ int main(void)
 		cmocka_unit_test(test_one_connection_hangs),
 		cmocka_unit_test(test_works),
 		cmocka_unit_test(test_count_unchanged),
-		cmocka_unit_test(test_client_without_count),
+		cmocka_unit_test(test_client_before_hello),
 		cmocka_unit_test(test_repeated_hangs),
 		cmocka_unit_test(test_hangs_with_recovery_between),
 	};
