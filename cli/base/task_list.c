@@ -86,19 +86,3 @@ int task_list_parse(struct task_list *ret, const char *text, struct err *e)
 				       TASK_RANGES_MAX);
 	return tasks ? 0 : err_set(e, -EINVAL, "an array needs indexes, like 1-100");
 }
-
-void task_list_write(FILE *f, const Mosix__TaskArray *a)
-{
-	for (size_t i = 0; i + 2 < a->n_ranges; i += 3) {
-		const uint32_t first = a->ranges[i], last = a->ranges[i + 1],
-			       step = a->ranges[i + 2];
-
-		fprintf(f, "%s%u", i ? "," : "", first);
-		if (last != first)
-			fprintf(f, "%c%u", step > 1 && last - first == step ? ',' : '-', last);
-		if (step > 1 && last - first > step)
-			fprintf(f, ":%u", step);
-	}
-	if (a->limit)
-		fprintf(f, "%%%u", a->limit);
-}

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads and writes the indexes of an array as people type them: 1-100:2,200%20 */
+/* Reads the indexes of an array as people type them: 1-100:2,200%20 */
 #ifndef MOSIX_CLI_BASE_TASK_LIST_H
 #define MOSIX_CLI_BASE_TASK_LIST_H
-
-#include <stdio.h>
 
 #include "common/err.h"
 #include "policy/queue/task_ranges.h"
@@ -16,7 +14,6 @@ struct task_list {
 
 /* The ranges may come in any order, and overlap. Returns 0, or a negative errno with @e set. */
 int task_list_parse(struct task_list *ret, const char *text, struct err *e);
-void task_list_write(FILE *f, const Mosix__TaskArray *a);
 
 static inline struct task_ranges task_list_ranges(const Mosix__TaskArray *a)
 {

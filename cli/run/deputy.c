@@ -157,7 +157,6 @@ struct deputy_result deputy_result(const struct deputy *d)
 		.job = connection_job(d->connection),
 		.waiting_job = news->waiting_job,
 		.was_refused = is_decided && news->start_status,
-		.is_unknown = d->is_start_unknown,
 		.never_ran = is_decided ? news->never_ran : !d->is_start_unknown,
 		.start_signal = (int)news->start_signal,
 		.tied_fd = d->descriptors.first_real,

@@ -41,7 +41,6 @@ struct deputy_result {
 
 	/* After a failed start. */
 	bool was_refused; /* mosixd has answered */
-	bool is_unknown;  /* mosixd went away, and may have started the job */
 	bool never_ran;   /* it is certain that the program has not begun */
 	int start_signal; /* has ended the waiting job; 0 = none */
 	int tied_fd;      /* a descriptor that cannot travel; 0 = none */

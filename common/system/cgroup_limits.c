@@ -224,17 +224,14 @@ static uint64_t cached_bytes(const char *dir, const struct memory_names *n)
 	return sum;
 }
 
-static bool apply_memory_limits(const struct limits_chain *c, const struct memory_names *n,
+static void apply_memory_limits(const struct limits_chain *c, const struct memory_names *n,
 				uint64_t *total, uint64_t *free)
 {
-	bool any = false;
-
 	for (unsigned int i = 0; i < c->count; i++) {
 		uint64_t limit, usage, reclaimable = 0;
 
 		if (!read_number(c->dirs[i], n->limit, &limit) || limit > V1_NONE)
 			continue;
-		any |= limit < *total;
 		if (limit < *total)
 			*total = limit;
 		if (!read_number(c->dirs[i], n->usage, &usage))
@@ -246,19 +243,16 @@ static bool apply_memory_limits(const struct limits_chain *c, const struct memor
 		if (limit < *free)
 			*free = limit;
 	}
-	return any;
 }
 
-bool cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free)
+void cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free)
 {
 	static const struct memory_names v2 = {"memory.max", "memory.current", {"inactive_file"}};
 	static const struct memory_names v1 = {
 		"memory.limit_in_bytes", "memory.usage_in_bytes", {"total_inactive_file"}};
 
-	bool a = apply_memory_limits(&l->v2, &v2, total, free);
-	bool b = apply_memory_limits(&l->memory, &v1, total, free);
-
-	return a || b;
+	apply_memory_limits(&l->v2, &v2, total, free);
+	apply_memory_limits(&l->memory, &v1, total, free);
 }
 
 void cgroup_limits_headroom(const struct limits *l, uint64_t *total, uint64_t *free)

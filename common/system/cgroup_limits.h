@@ -42,9 +42,9 @@ uint32_t cgroup_limits_cpu(const struct limits *l);
 
 /*
  * Lowers *@total and *@free, which the caller sets to the machine's values in bytes, to what the
- * cgroups allow. Returns true if a limit lowered *@total.
+ * cgroups allow.
  */
-bool cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free);
+void cgroup_limits_memory(const struct limits *l, uint64_t *total, uint64_t *free);
 /* Likewise, but even caches in use count as free: the kernel drops them before it kills. */
 void cgroup_limits_headroom(const struct limits *l, uint64_t *total, uint64_t *free);
 /* Like cgroup_limits_memory(), for swap. */

@@ -28,8 +28,6 @@
 
 void report_status(struct mosixd *d, const struct requester *who)
 {
-	const struct client *c = clients_find(d, who->client_serial);
-	const struct job *around = c ? jobs_find(d, c->inside) : NULL;
 	Mosix__Reply m = MOSIX__REPLY__INIT;
 	unsigned int up = 0, all = 0;
 	char text[ERR_MAX];
@@ -39,8 +37,6 @@ void report_status(struct mosixd *d, const struct requester *who)
 		all += node_is_listed(n);
 		up += node_is_reachable(n);
 	}
-	m.has_only_detached = m.only_detached =
-		around && !around->spec->spread && !around->spec->parent;
 	snprintf(text, sizeof(text), "%s is node %u; %u of %u nodes are up; %u jobs, %u guests%s%s",
 		 node_title(d, d->config.self), d->config.self, up, all, jobs_count(d),
 		 copies_count_foreign(d),

@@ -102,8 +102,6 @@ int park_request(struct copy *c, uint64_t urgent_job)
 	snprintf(text, sizeof(text), "the more urgent job %s needs its room on %s",
 		 jobid_str(urgent_job).s, node_title(c->d, c->d->config.self));
 	m.text = text;
-	m.has_urgent_job = true;
-	m.urgent_job = urgent_job;
 	return send_request(c, &m);
 }
 

@@ -198,7 +198,7 @@ void sample_node_memory(struct sample_node *n, struct sample_reading *ret)
 		return;
 	total = meminfo(text, "MemTotal:");
 	free = meminfo(text, "MemAvailable:");
-	ret->details.limited |= cgroup_limits_memory(&n->limits, &total, &free);
+	cgroup_limits_memory(&n->limits, &total, &free);
 	if (n->count % RARELY == 0) {
 		n->swap_total = meminfo(text, "SwapTotal:");
 		n->swap_free = meminfo(text, "SwapFree:");
@@ -381,14 +381,11 @@ void sample_node_read(struct sample_node *n, int64_t now_ns, const struct sample
 	struct sample_pressure *p = &ret->details.pressure;
 	int64_t ns = now_ns - n->sampled_ns;
 
-	*ret = (struct sample_reading){.cpus = n->config.cpus,
-				       .details.limited = !n->config.whole_machine};
+	*ret = (struct sample_reading){.cpus = n->config.cpus};
 	if (n->count % RARELY == 0)
 		n->quota = cgroup_limits_cpu(&n->limits);
-	if (n->quota) {
-		ret->details.limited = true;
+	if (n->quota)
 		ret->cpus = n->quota < ret->cpus ? n->quota : ret->cpus;
-	}
 	sample_node_memory(n, ret);
 	p->cpu = read_pressure(n, PRESSURE_CPU, ns);
 	p->memory = read_pressure(n, PRESSURE_MEMORY, ns);

@@ -35,7 +35,6 @@ struct sample_details {
 	uint32_t runnable;    /* in the last second, unsmoothed, in 1/1000 */
 	uint32_t owner_tasks; /* the part of @runnable outside the cgroups of mosixd and its jobs */
 	uint32_t swap_total, swap_free; /* MiB */
-	bool limited;                   /* a container or a limit restricts the node */
 };
 
 /* Starts sampling. Returns 0 or a negative errno. */

@@ -47,7 +47,7 @@ struct run_opts {
 	struct job_nodes allowed;   /* such a list that is resolved already; it replaces @on */
 	bool best;                  /* choose the best node, even if home is idle */
 	bool or_home;               /* run at home if no allowed node is available */
-	bool any_cpu, same_cpu;     /* as in JobStart; @on implies the first */
+	bool any_cpu;               /* as in JobStart; @on implies it */
 	bool cpu_bound;             /* hint for balancing */
 	bool io_bound;              /* hint for balancing */
 	uint64_t memory;            /* bytes; 0: not known */

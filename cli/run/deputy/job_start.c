@@ -213,7 +213,6 @@ static void set_hints(struct parts *p, const struct run_opts *o, const struct jo
 	p->start.has_best = p->start.best = o->best;
 	p->start.has_or_home = p->start.or_home = o->or_home;
 	p->start.has_any_cpu = p->start.any_cpu = o->any_cpu || o->on;
-	p->start.has_same_cpu = p->start.same_cpu = o->same_cpu;
 	p->spec.allowed = allowed->nodes;
 	p->spec.n_allowed = allowed->count;
 	p->spec.has_memory_hint = o->memory != 0;

@@ -540,7 +540,7 @@ enum cpu_need job_spec_cpu_need(const Mosix__JobSpec *s)
 {
 	if (s->any_cpu || s->n_allowed || s->restore_file)
 		return CPU_NEED_NOTHING;
-	return s->same_cpu || s->automatic ? CPU_NEED_SAME : CPU_NEED_AT_LEAST;
+	return s->automatic ? CPU_NEED_SAME : CPU_NEED_AT_LEAST;
 }
 
 bool job_spec_avoids_cpu(const Mosix__JobSpec *s, struct node *n)

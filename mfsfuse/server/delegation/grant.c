@@ -77,7 +77,7 @@ struct candidate {
 	struct polled_version version;
 };
 
-static bool read_candidate(const struct session *s, struct candidate *c)
+static bool read_candidate(struct candidate *c)
 {
 	if (mounts_find_fd(c->fd, &c->mount) < 0 || deleg_key(c->fd, &c->key) < 0 ||
 	    (c->dir && !has_mode(c->fd, S_IFDIR, 0, 0)))
@@ -158,7 +158,7 @@ struct hold *grant_hold(struct session *s, const struct mfs_fh *fh, int fd, bool
 
 	if (!h) {
 		pthread_mutex_unlock(&deleg.lock);
-		good = read_candidate(s, &c);
+		good = read_candidate(&c);
 		pthread_mutex_lock(&deleg.lock);
 		h = hold_find(s, fh);
 		if (!h && good && s->delegating)

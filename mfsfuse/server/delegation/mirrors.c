@@ -26,7 +26,7 @@ static void grant_period(struct hold *h, struct reply *rp)
 	rp->h.b |= MFS_GRANT_MIRROR;
 }
 
-void mirror_begin(const struct request *rq, struct hold *h, int fd, struct reply *rp)
+void mirror_begin(struct hold *h, int fd, struct reply *rp)
 {
 	if (h->fh.kind == MFS_FH_HANDLE && local_changes_watch(h->o, fd))
 		grant_period(h, rp);

@@ -18,7 +18,7 @@ bool mirror_renew(const struct request *rq, struct reply *rp);
 /* The rest needs deleg.lock. */
 
 /* Adds the grant to the write grant @h of a new file, whose gate stays until both have ended. */
-void mirror_begin(const struct request *rq, struct hold *h, int fd, struct reply *rp);
+void mirror_begin(struct hold *h, int fd, struct reply *rp);
 void mirror_end(struct hold *h);
 /* True if the hold has a mirror, and no grant that its client's own writes would make wrong. */
 bool mirror_is_only_grant(const struct hold *h);

@@ -211,7 +211,7 @@ void behind_grant_new(const struct request *rq, const struct mfs_fh *fh, int fd,
 	h = begin_writes(rq, fh, fd);
 	if (h) {
 		rp->h.b |= MFS_GRANT_WRITES;
-		mirror_begin(rq, h, fd, rp);
+		mirror_begin(h, fd, rp);
 	}
 	pthread_mutex_unlock(&deleg.lock);
 }

@@ -11,7 +11,7 @@ static void check_memory(const struct limits *l, uint64_t total, uint64_t free)
 {
 	uint64_t t = 16 * GIB, f = 8 * GIB;
 
-	assert_int_equal(cgroup_limits_memory(l, &t, &f), total != 16 * GIB);
+	cgroup_limits_memory(l, &t, &f);
 	assert_int_equal(t, total);
 	assert_int_equal(f, free);
 }

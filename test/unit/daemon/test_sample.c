@@ -64,7 +64,6 @@ static void test_whole_machine(void **state)
 	assert_int_equal(r.mem_free, 6144);
 	assert_int_equal(r.details.swap_total, 2048);
 	assert_int_equal(r.details.swap_free, 1024);
-	assert_false(r.details.limited);
 	assert_int_equal(r.details.runnable, 0);
 	assert_true(sample_node_needs_polling(&n));
 	/* Besides the sampler, three tasks are runnable and then one: two on average. */
@@ -152,7 +151,6 @@ static void test_container(void **state)
 	assert_int_equal(r.cpus, 250);
 	assert_int_equal(r.mem_total, 512);
 	assert_int_equal(r.mem_free, 412);
-	assert_true(r.details.limited);
 	/* The job counts once, with the demand that its guest reports. */
 	set_process(dir, 100, 125, 875);
 	set_process(dir, 101, 125, 875);
