@@ -19,15 +19,26 @@ struct file_user {
 	size_t group_count;
 };
 
+/* These change only that ID of this thread. They return the former one, even if they fail. */
+static inline uid_t file_user_set_uid(uid_t uid)
+{
+	return (uid_t)setfsuid(uid);
+}
+
+static inline gid_t file_user_set_gid(gid_t gid)
+{
+	return (gid_t)setfsgid(gid);
+}
+
 /* The IDs with which this thread accesses files now. */
 static inline uid_t file_user_uid(void)
 {
-	return (uid_t)setfsuid((uid_t)-1);
+	return file_user_set_uid((uid_t)-1);
 }
 
 static inline gid_t file_user_gid(void)
 {
-	return (gid_t)setfsgid((gid_t)-1);
+	return file_user_set_gid((gid_t)-1);
 }
 
 /* Both return 0 or a negative errno. Call the second even if the first has failed. */

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/fsuid.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -16,6 +15,7 @@
 #include <linux/capability.h>
 
 #include "common/rights/capabilities.h"
+#include "common/rights/file_user.h"
 #include "common/rights/reserved_ids.h"
 
 int namespace_owner_enter(const struct namespace_owner *o, struct former_self *ret)
@@ -33,7 +33,7 @@ int namespace_owner_enter(const struct namespace_owner *o, struct former_self *r
 		return -errno;
 	ret->owner = owner;
 	ret->processes = limit;
-	setfsuid(0);
+	file_user_set_uid(0);
 	limit.rlim_cur = o->max_processes ? MIN(o->max_processes, limit.rlim_max) : limit.rlim_max;
 	if (capabilities_call(SYS_capset, &rights) == 0 && setrlimit(RLIMIT_NPROC, &limit) == 0)
 		return 0;

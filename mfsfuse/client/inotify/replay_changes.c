@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <linux/openat2.h>
@@ -16,12 +15,13 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/rights/file_user.h"
 #include "mfsfuse/client/inotify/scan_and_replay.h"
 
 /* Switches to the replay user. The flags in the uid tell mosix-mfs how to answer. */
 static void become_replay_user(uint32_t flags)
 {
-	setfsuid(REPLAY_UID | flags);
+	file_user_set_uid(REPLAY_UID | flags);
 }
 
 /* Opens the inode with that id by its kernel handle; see FUSE_HANDLE_TYPE for the layout. */
@@ -177,5 +177,5 @@ void inotify_replay(const char *mountpoint, const struct change *c)
 		remove_name(dir, c);
 	if (c->mask & (IN_DELETE_SELF | IN_MOVE_SELF))
 		change_self(mount, c);
-	setfsuid(0);
+	file_user_set_uid(0);
 }

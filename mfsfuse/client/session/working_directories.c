@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,6 +20,7 @@
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/number.h"
+#include "common/rights/file_user.h"
 #include "common/scope_lock.h"
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
@@ -78,8 +78,8 @@ static int look_up(void *arg)
 
 	if (root < 0 || proc_read(l->pid, "status", &status) < 0)
 		return -ESRCH;
-	(void)setfsgid((gid_t)number_after(status, "\nGid:", 10));
-	(void)setfsuid((uid_t)number_after(status, "\nUid:", 10));
+	file_user_set_gid((gid_t)number_after(status, "\nGid:", 10));
+	file_user_set_uid((uid_t)number_after(status, "\nUid:", 10));
 	return MIN(open_resolved(root, l->path, O_PATH | O_DIRECTORY,
 				 RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS),
 		   0);
