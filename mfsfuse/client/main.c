@@ -275,8 +275,8 @@ static int start_client(struct err *e)
 			return err_sys(e, r, "cannot start a thread");
 	}
 	resumed = session_is_resumed();
-	/* Requests about the kernel's existing inodes must not fail for lack of node addresses. */
-	if (!opt.standalone && resumed)
+	/* Requests must not fail for lack of node addresses, nor mount.mfs for lack of ".home". */
+	if (!opt.standalone)
 		wait_for_config();
 	r = session_start(opt.mountpoint, &operations, opt.copies_fd, e);
 	if (r == 0)

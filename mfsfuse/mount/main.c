@@ -126,14 +126,6 @@ static bool is_mounted(const char *target)
 	       (is_same_file(CONF_MFS_HOME, &st) || is_same_file(CONF_MFS_MOUNT, &st));
 }
 
-/* Falls back to the root, because a mosix-mfs from before an upgrade may lack CONF_MFS_HOME. */
-static int bind_to(const char *target)
-{
-	if (mount(CONF_MFS_HOME, target, NULL, MS_BIND, NULL) == 0)
-		return 0;
-	return errno == ENOENT ? mount(CONF_MFS_MOUNT, target, NULL, MS_BIND, NULL) : -1;
-}
-
 static int check_target(const struct request *rq)
 {
 	const bool mounted = is_mounted(rq->target);
@@ -159,7 +151,7 @@ static int mount_target(const struct request *rq)
 		return r;
 	if (rq->fake)
 		return 0;
-	if (!rq->remount && bind_to(rq->target) < 0) {
+	if (!rq->remount && mount(CONF_MFS_HOME, rq->target, NULL, MS_BIND, NULL) < 0) {
 		r = -errno;
 		fprintf(stderr, "mount.mfs: cannot mount on %s: %s\n", rq->target, strerror(-r));
 		return r;
