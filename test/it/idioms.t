@@ -1,18 +1,29 @@
 #!/bin/bash
-# Compares generated programs in bash and Python with --spread and without it (idioms/run.py).
-# IDIOMS='--seed 7 --programs 1' repeats a program that has failed.
+# Compares generated programs in bash and Python with and without MOSIX (idioms/run.py).
+# IDIOMS='--kinds kill/away --seed 7' repeats a program that has failed. IDIOMS="--kinds * --programs 200" also draws the
+# kinds that are known to differ.
 # everyday: programs that share files, pipes, locks and signals give the plain run's result with --spread
 # campaign: 2,000 such programs
 # time limit: 3600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
-lab_need 3
-unbalanced
+
+prepare() { # LAB-OPTION...
+	lab_need 3 "$@"
+	unbalanced
+	lab sh n1 rm -rf /srv/idioms
+	lab push n1 "$test_dir/idioms" /srv/idioms
+}
+compare() { lab sh -u alice n1 python3 -B /srv/idioms/run.py /home/alice "$@" </dev/null; }
+
+prepare
 on_exit 'lab sh n1 rm -rf /srv/idioms'
-lab push n1 "$test_dir/idioms" /srv/idioms
+if [ -n "${IDIOMS:-}" ]; then
+	read -ra options <<<"$IDIOMS"
+	try "the chosen programs give the same result" compare "${options[@]}"
+	exit
+fi
+
 count=16
 ! campaign || count=2000
-
-# shellcheck disable=SC2086
-compare() { lab sh -u alice n1 python3 -B /srv/idioms/run.py /home/alice --programs $count ${IDIOMS:-} </dev/null; }
-try "generated programs give the same result with --spread" compare
+try "generated programs give the same result with --spread" compare --kinds family/spread --programs $count

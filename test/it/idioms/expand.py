@@ -16,6 +16,7 @@ class Context(NamedTuple):
     pipes: tuple = (1, 2)  # the descriptors that are no regular files
     appends: bool = False
     is_alone: bool = True  # nobody else writes to standard output now
+    files: dict = {}  # the names of the regular files among the descriptors
 
     def branch(self, number, name):
         return self._replace(strand=f"{self.strand}{number}.{name}/", is_alone=False)
@@ -52,6 +53,23 @@ class Expander:
     def seek(self, idiom, c, n):
         return [("seek", f"{c.strand} seek{n} ")] if c.is_alone and 1 not in c.pipes else []
 
+    def reread(self, idiom: dict, c: Context, n: int) -> list[tuple]:
+        """A process finds its output in the file as soon as it has written it. It needs to be the only writer."""
+        fd = idiom["fd"]
+        look = [("size", c.files[fd], c.strand)] if c.files.get(fd) else []
+        return self.run(n, idiom["who"][0], ([("say", fd, f"{c.strand} reread{n} ", 60, 200)] + look) * 8, c)
+
+    def inspect(self, idiom: dict, c: Context, n: int) -> list[tuple]:
+        """A process asks what its descriptor is. It needs to be the only writer."""
+        fd = idiom["fd"]
+        look = ("is_file", fd, c.files[fd], c.strand) if c.files.get(fd) else ("is_pipe", fd, c.strand)
+        return self.run(n, idiom["who"][0], [("say", fd, f"{c.strand} inspect{n} ", 0, 1), look], c)
+
+    def probe(self, idiom: dict, c: Context, n: int) -> list[tuple]:
+        arguments = {"name": f"probe{n}", "place": idiom["who"][0][1]} | idiom["arguments"]
+        text = ", ".join(f"{name}={value!r}" for name, value in arguments.items())
+        return self.run(n, ["python", "near"], [("probe", *idiom["function"].split("."), text)], c)
+
     def move(self, idiom, c, n):
         return [("mark", f"move.{n}")] + [("await", f"moved.{n}")] * idiom["waits"]
 
@@ -63,7 +81,8 @@ class Expander:
         to, file = idiom["to"], f"out.{n}"
         fds = {2} if to == "2>" else {1, 2} if "2" in to else {1}
         inner = c._replace(pipes=tuple(set(c.pipes) | fds if to == "|" else set(c.pipes) - fds),
-                           appends=c.appends or ">>" in to, is_alone=c.is_alone or fds == {1, 2})
+                           appends=c.appends or ">>" in to, is_alone=c.is_alone or fds == {1, 2},
+                           files=c.files | dict.fromkeys(fds, None if to == "|" else file))
         steps = self.steps(idiom["parts"][0], inner) + [("size", file, c.strand)] * (to != "|")
         return self.run(n, idiom["who"][0], steps, c, to=to, file=file) + [("size", file, c.strand)]
 

@@ -1,11 +1,17 @@
 """Writes steps (expand.py) as programs in bash and Python, and the helpers that they share."""
 import textwrap
+from pathlib import Path
 
 # For each step, its text in bash and in Python. {0}, {1}, ... are its arguments.
 STEPS = {
     "say": ("for ((i = 0; i < {3}; i++)); do printf '%s%{2}s\\n' '{1}' '' >&{0}; done",
             "for _ in range({3}): os.write({0}, b'{1}' + b' ' * {2} + b'\\n')"),
     "seek": (":", "at = os.lseek(1, 0, os.SEEK_CUR); say('{0}old'); os.lseek(1, at, os.SEEK_SET); say('{0}new')"),
+    "is_file": ('[ -f /dev/fd/{0} ]; x=$?; [ /dev/fd/{0} -ef {1} ]; echo "{2} file $x same $?"',
+                "x = os.fstat({0}); say('{2} type', x.st_mode >> 12, 'size', x.st_size,\n"
+                "                       'same', os.path.samestat(x, os.stat('{1}')))"),
+    "is_pipe": ('[ -p /dev/fd/{0} ]; echo "{1} pipe $?"', "say('{1} type', os.fstat({0}).st_mode >> 12)"),
+    "probe": (None, "import {0}; {0}.{1}({2})"),
     "exit": ("exit {0}", "os._exit({0})"),
     "pause": ("sleep 0.05", "time.sleep(0.05)"),
     "mark": (": >{0}", "open('{0}', 'w').close()"),
@@ -42,8 +48,9 @@ STEPS = {
                 "        say('{2} got', x)"),
 }
 
-# A process that cannot be split off goes on after a while.
+# A process that cannot be split off goes on after a while. A far one becomes a job if $RUN has the command for that.
 HELPERS = {"helpers.sh": r'''
+[[ ! $RUN || $0 != ./far-* ]] || RUN= exec $RUN "$0"
 leave() {
     local i m until=$((SECONDS + 4))
     until [ "$PLAIN" ] || ((SECONDS > until)); do
@@ -69,7 +76,7 @@ take() { # WAY LOCK STRAND
     done
 }
 ''', "helpers.py": r'''
-import fcntl, os, select, signal, subprocess, time
+import fcntl, os, select, signal, subprocess, sys, time
 def say(*words): os.write(1, " ".join(map(str, words)).encode() + b"\n")
 def wait(pid): return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 def line(fd):
@@ -91,14 +98,17 @@ def take(way, lock, strand):
         say(strand, "item", item); time.sleep(0.005)
 def execute(*words):
     for number in signal.SIGPIPE, signal.SIGXFSZ: signal.signal(number, signal.SIG_DFL)
-    os.execv(words[0], words)
+    os.execvp(words[0], words)
 def redirect(to, file):
     for word in to.split():
         flags = os.O_WRONLY | os.O_CREAT | os.O_APPEND * (">>" in word)
         fd = os.dup(1) if word == "2>&1" else os.open(file, flags, 0o666)
         os.dup2(fd, 2 if word[0] == "2" else 1); os.close(fd)
+if sys.argv[0].startswith("./far-") and os.getenv("RUN"): execute(*os.environ.pop("RUN").split(), *sys.argv)
 '''}
 HEADS = {"bash": "#!/bin/bash\n. ./helpers.sh\n", "python": "#!/usr/bin/python3 -SB\nfrom helpers import *\n"}
+PROBES = {name: Path(__file__).with_name(name).read_text() for name in ("probes.py", "pairs.py")} | {
+    "far-probe": HEADS["python"] + "eval(sys.argv[2], vars(__import__(sys.argv[1])))\n"}
 BASH_BYTES = 3000  # its printf needs several writes for more
 
 
@@ -132,6 +142,8 @@ class Renderer:
             return self.start(language, *arguments)
         if kind == "say" and language == "bash" and arguments[2] > BASH_BYTES:
             return self.program(f"near-say{len(self.files)}", "python", [(kind, *arguments)])
+        if kind == "probe":
+            self.files |= PROBES
         return STEPS[kind][language == "python"].format(*arguments)
 
     def start(self, parent, name, language, place, steps, how):
