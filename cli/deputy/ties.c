@@ -39,9 +39,6 @@ static const char *find_file_tie(int fd, int flags)
 		return open_file_is_same(fd, STDOUT_FILENO) || open_file_is_same(fd, STDERR_FILENO)
 			       ? NULL
 			       : " for writing" REDIRECT;
-	/* The deputy reads and seeks for the job in a file that others have too. */
-	if (fd == STDIN_FILENO && open_file_is_read_on_demand(fd))
-		return NULL;
 	path = open_file_path(fd);
 	if (!path)
 		return ", which it could not open again" REDIRECT;

@@ -156,13 +156,11 @@ static bool is_left_to_plan(struct holding *h, const struct statx *st, const cha
 	const uint64_t flags = number_after(info, "\nflags:", 8);
 	const bool is_input = (flags & O_ACCMODE) == O_RDONLY;
 
-	if (is_output(h) || holding_is_same_file(h, h->pid, STDIN_FILENO))
+	if (is_output(h))
 		return true;
-	if (holding_is(h, "pipe:"))
-		return !is_input || !(flags & O_NONBLOCK);
-	return S_ISREG(st->stx_mode) && st->stx_nlink && st->stx_size && is_input &&
-	       !strstr(info, "\nlock:") && holding_is(h, "/") &&
-	       (!(flags & O_CLOEXEC) || number_after(info, "pos:", 10) >= st->stx_size);
+	if (holding_is_same_file(h, h->pid, STDIN_FILENO))
+		return !S_ISREG(st->stx_mode);
+	return holding_is(h, "pipe:") && (!is_input || !(flags & O_NONBLOCK));
 }
 
 /* Only such a terminal follows the process. */

@@ -99,7 +99,7 @@ static bool is_stream(const struct tied_fd *fd, const struct holders *h)
 	if (fd->kind != TIED_FILE)
 		return is_file(fd, h);
 	if (is_input(fd))
-		return h->others && !fd->is_at_end;
+		return h->others;
 	return fd->number == STDERR_FILENO || (h->others && !(fd->flags & O_APPEND));
 }
 
@@ -248,8 +248,8 @@ static bool plan_further(struct planner *p, const struct tied_fd *fd, bool on_de
 		return refuse(p, fd, SHARED);
 	if (p->next_pair == LINK_STREAM_END)
 		return refuse(p, fd, TOO_MANY);
-	/* A program may lock or map a file that it has opened itself, so a pipe will not do. */
-	if (fd->kind == TIED_FILE && (!is_input(fd) || fd->flags & O_CLOEXEC))
+	/* A program may lock or map a file that it has opened itself, so a stream will not do. */
+	if (fd->kind == TIED_FILE)
 		return refuse(p, fd, SHARED);
 	add(p, fd,
 	    (struct planned_fd){.source = p->next_pair + !is_input(fd), .on_demand = on_demand});
@@ -278,6 +278,9 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 		return !h->others || refuse(p, fd, SHARED);
 	if (fd->kind != TIED_TERMINAL && !has_stream(p, fd))
 		return true;
+	/* The deputy keeps such a file if it can (job/carried/carriable.h). */
+	if (fd->kind == TIED_FILE && is_input(fd))
+		return refuse(p, fd, SHARED);
 	/* No call would show that the process waits for such input. */
 	if ((on_demand || fd->kind == TIED_TERMINAL) && (fd->is_watched || fd->flags & O_NONBLOCK))
 		return refuse(p, fd,

@@ -27,7 +27,6 @@ struct tied_fd {
 		TIED_TERMINAL,
 		TIED_OBJECT, /* of the kernel, such as an eventfd */
 	} kind;
-	bool is_at_end;          /* of a file */
 	bool is_standard_output; /* it is the same open file as descriptor 1 or 2 */
 	bool is_watched;         /* by epoll */
 	uint64_t name;           /* ties_name() */

@@ -55,8 +55,8 @@ unused() {
 }
 try "a worker leaves beside files, locks, sockets and epoll sets that it never uses" unused
 
-used() { # EXPRESSION RESULT CONTENTS
-	gives "$2 home"$'\n'"$3" <<-SH
+used() { # EXPRESSION RESULT CONTENTS [WHERE]
+	gives "$2 ${4:-home}"$'\n'"$3" <<-SH
 		play <<-'PY'
 		f = os.open("out", os.O_RDWR | os.O_CREAT); os.write(f, b"abcdef"); os.lseek(f, 2, 0)
 		event, (a, b) = os.eventfd(5), socket.socketpair(); a.send(b"xy")
@@ -68,23 +68,23 @@ used() { # EXPRESSION RESULT CONTENTS
 try "it comes home to write to one, at the common offset" used 'os.writev(f, [b"__"])' 2 'ab__!f'
 try "and to read a socket that others have too" used 'b.recv(1)' "b'x'" 'ab!def'
 try "and to give one to a program, through vfork()" used 'subprocess.call(["printf", "__"], stdout=f)' 0 'ab__!f'
-try "and to look at one through /dev/fd" used 'os.path.getsize(f"/dev/fd/{f}")' 6 'ab!def'
 if campaign; then
 	try "and to read its name" used 'os.path.realpath(f"/dev/fd/{f}") == os.path.abspath("out")' True 'ab!def'
 	try "and to change its mode" used 'os.chmod(f"/proc/self/fd/{f}", 0o604), oct(os.stat("out").st_mode)' 'None 0o100604' 'ab!def'
 	try "and to open it without a wait" used 'os.read(os.open(f"/dev/fd/{f}", os.O_NONBLOCK), 9)' "b'abcdef'" 'ab!def'
 	try "and to truncate it by that path" used 'os.truncate(f"/dev/fd/{f}", 4)' None 'ab!d'
 	try "and before it connects to another machine" used '(u := socket.socket(type=socket.SOCK_DGRAM)).connect(("10.77.0.3", 9))' None 'ab!def'
-	try "and to read a file" used 'os.read(f, 1)' "b'c'" 'abc!ef'
+	try "and to read a file in parts" used 'os.readv(f, [bytearray(1)])' 1 'abc!ef'
 	try "and to duplicate it" used 'os.lseek(os.dup(f), 0, 0)' 0 '!bcdef'
 	try "and to map it" used 'mmap.mmap(f, 3)[:]' "b'abc'" 'ab!def'
-	try "and to ask for its size" used 'os.fstat(f).st_size' 6 'ab!def'
 	try "and to copy from it" used 'os.sendfile(os.open("/dev/null", os.O_WRONLY), f, None, 2)' 2 'abcd!f'
 	try "and to open it through /dev/fd" used 'open(f"/dev/fd/{f}").read()' abcdef 'ab!def'
 	try "and to poll an eventfd" used 'len(select.select([event], [], [], 0)[0]), os.eventfd_read(event)' '1 5' 'ab!def'
 	try "and to poll the socket" used 'len(select.select([b], [], [], 0)[0])' 1 'ab!def'
 	try "and to read a duplicate of that" used 'b.dup().recv(1)' "b'x'" 'ab!def'
 fi
+try "it stays away to look at one through /dev/fd" used 'os.path.getsize(f"/dev/fd/{f}")' 6 'ab!def' away
+! campaign || try "and to read a file" used 'os.read(f, 1)' "b'c'" 'abc!ef' away
 
 logs() {
 	gives $'away 5\naway 5\nhome\n40 True' <<-'SH'
@@ -277,12 +277,12 @@ try "a new program leaves beside an inherited log, and comes home to write it" a
 named() { gives $'home\n4' <<<"spread bash -c 'exec 5>log; echo one >&5; far \"where; stat -Lc %s /dev/fd/5\"; :'"; }
 try "it stays if its arguments name that descriptor" named
 
-unnamed() { gives $'away\n4\nhome' <<<"spread bash -c 'exec 5>log; echo one >&5; far \"where; stat -Lc %s /dev/fd/\\\$((5)); where\"; :'"; }
-! campaign || try "and comes home for a statx() if they do not" unnamed
+unnamed() { gives $'away\n4\naway' <<<"spread bash -c 'exec 5>log; echo one >&5; far \"where; stat -Lc %s /dev/fd/\\\$((5)); where\"; :'"; }
+! campaign || try "and its deputy answers a statx() if they do not" unnamed
 
 # The worker undoes what has changed in the code of its shims since that release.
 old_shim() {
-	gives '3 home' <<-'SH'
+	gives '3 away' <<-'SH'
 		play <<-'PY' &
 		f = os.open("out", os.O_RDWR | os.O_CREAT); os.write(f, b"abc")
 		import ctypes
@@ -427,7 +427,7 @@ accepts() {
 		    s.setblocking(True); signal.signal(signal.SIGALRM, signal.default_int_handler); signal.setitimer(0, 0.3)
 		    try: s.accept()
 		    except KeyboardInterrupt: c = socket.create_connection(s.getsockname()); select.select([s], [], [])
-		    print(where()); os.fstat(log.fileno()); s.accept(); print(where())
+		    print(where()); os.dup(log.fileno()); s.accept(); print(where())
 		worker(work); os.wait()
 		PY
 	SH

@@ -16,7 +16,7 @@ unbalanced
 gives() {
 	assert_eq "$(cat <(cat <<-'SH'
 		spread() { mosix-run --spread --on n2 "$@"; }
-		leave() { local i m; until read -rd '' m </proc/mounts; [[ $m == *" / fuse"* ]]; do for ((i = 0; i < 20000; i++)); do :; done; done; }
+		leave() { local i m; until read -rd '' -u 9 m 9</proc/mounts; [[ $m == *" / fuse"* ]]; do for ((i = 0; i < 20000; i++)); do :; done; done; }
 		export -f leave
 		cat >work.py <<-'PY'
 		import os

@@ -135,7 +135,7 @@ int kept_call_make(struct lane *lane, int fd, const struct lane_record *record,
 			f.number == SYS_fstat ? sizeof(struct stat) : sizeof(struct statx);
 	if (room > LANE_PAYLOAD_MAX)
 		return -EPROTO;
-	into = malloc(MAX(room, 1));
+	into = valloc(MAX(room, 1)); /* for O_DIRECT */
 	if (!into)
 		return -ENOMEM;
 	result = fstat(fd, &st) < 0 ? -1 : call(fd, st.st_mode, &f, payload, into);

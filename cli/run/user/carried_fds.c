@@ -92,6 +92,12 @@ static bool is_only_inherited(int fd, const struct stat *st)
 		    : open_file_sharers(fd) != SHARERS_NONE;
 }
 
+static bool is_input_file(int fd, const struct stat *st)
+{
+	return fd == STDIN_FILENO && S_ISREG(st->st_mode) &&
+	       (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY;
+}
+
 static enum carried_mode judge(int fd)
 {
 	struct stat st;
@@ -100,7 +106,9 @@ static enum carried_mode judge(int fd)
 		return NOT_CARRIED;
 	if (S_ISSOCK(st.st_mode))
 		return judge_socket(fd);
-	return fd > STDERR_FILENO && is_only_inherited(fd, &st) ? CARRIED_KEPT : NOT_CARRIED;
+	if (fd <= STDERR_FILENO && !is_input_file(fd, &st))
+		return NOT_CARRIED;
+	return is_only_inherited(fd, &st) ? CARRIED_KEPT : NOT_CARRIED;
 }
 
 /* All descriptors of one open file go the same way. */

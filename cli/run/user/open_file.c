@@ -104,11 +104,6 @@ enum file_sharers open_file_sharers(int fd)
 	return count > 1 ? SHARERS_WAITING : SHARERS_NONE;
 }
 
-bool open_file_is_read_on_demand(int fd)
-{
-	return !open_file_is_locked(fd) && open_file_sharers(fd) == SHARERS_ACTIVE;
-}
-
 static bool reads_pipe(pid_t pid, const char *name)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};

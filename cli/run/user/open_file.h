@@ -24,8 +24,6 @@ enum file_sharers {
 
 /* Looks at all processes. */
 enum file_sharers open_file_sharers(int fd);
-/* True for a file whose offset others move meanwhile, so that a child cannot open it again. */
-bool open_file_is_read_on_demand(int fd);
 /* True if another process can take input from the pipe @fd. Looks at all processes. */
 bool open_file_has_other_reader(int fd);
 bool open_file_is_locked(int fd);

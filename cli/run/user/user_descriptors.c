@@ -256,8 +256,7 @@ static bool add_standard_input(struct search *s)
 	struct inherited in;
 	char *path;
 
-	if (s->rules.automatic && look_at(0, &in) &&
-	    (s->io->std[0].is_pipe || (s->io->std[0].seekable && open_file_is_read_on_demand(0))))
+	if (s->rules.automatic && s->io->std[0].is_pipe && look_at(0, &in))
 		return add_stream(s->found, &in, LINK_IN, NULL);
 	if (!s->io->std[0].seekable || !look_at(0, &in) || !is_input(&in))
 		return true;
@@ -298,7 +297,6 @@ static void mark_shared_pipes(struct user_descriptors *ud)
 
 		if (d->kind == KIND(STREAM) && link_is_input(d->source) && !d->has_path)
 			d->has_on_demand = d->on_demand =
-				lseek((int)d->number, 0, SEEK_CUR) >= 0 ||
 				open_file_has_other_reader((int)d->number);
 	}
 }

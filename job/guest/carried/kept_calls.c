@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -225,17 +224,12 @@ static const struct carried_entry *find_entry(const struct carried *c, const str
 {
 	const struct held_fd_name name = held_call_fd_name(call, call->args[0]);
 	const struct carried_entry *shared = carried_find_socket(c, name.s);
-	_cleanup_free_ char *info = NULL;
-	char file[32];
 
 	if (is_from_shim(call))
 		return trapped_call_find_seen(c, call);
 	if (shared)
 		return shared->mode == CARRIED_SHARED ? shared : NULL;
-	snprintf(file, sizeof(file), "fdinfo/%d", (int)call->args[0]);
-	return proc_read(call->tid, file, &info) < 0
-		       ? NULL
-		       : carried_find_inode(c, number_after(info, "\nino:", 10), false);
+	return trapped_call_find_kept(c, call);
 }
 
 /* The deputy would not obey it. */
@@ -248,17 +242,17 @@ static bool has_size_limit(pid_t tid)
 
 bool kept_call_spares_pull(struct carried *c, const struct held_call *call)
 {
-	const bool writes = call->number == SYS_write;
-	const struct carried_entry *entry = (writes || call->number == SYS_lseek) &&
-							    kept_call_can_be_made(call) &&
-							    !carried_find_wish(c)
-						    ? find_entry(c, call)
-						    : NULL;
+	const bool has_data = call->number == SYS_write || call->number == SYS_read;
+	const struct carried_entry *entry;
 
+	if ((!has_data && call->number != SYS_lseek && !is_from_shim(call)) ||
+	    !kept_call_can_be_made(call) || carried_find_wish(c))
+		return false;
+	entry = find_entry(c, call);
 	if (!entry || !entry->is_regular || trapped_call_is_risky(call) ||
 	    has_size_limit(call->tid))
 		return false;
-	carried_count_forwarded(c, writes ? call->args[2] : 0);
+	carried_count_forwarded(c, has_data ? call->args[2] : 0);
 	return true;
 }
 

@@ -13,9 +13,9 @@
 
 bool kept_call_can_be_made(const struct held_call *call);
 /*
- * True if the deputy should make it even though the job could come home: it writes or seeks in a
- * regular file, as for a log, the job does not do that too often, and neither a signal nor a limit
- * is likely to change the result. Counts the call then.
+ * True if the deputy should make it even though the job could come home: it reads, writes or
+ * seeks in a regular file or asks for its status, the job does not do that too often, and neither a
+ * signal nor a limit is likely to change the result. Counts the call then.
  */
 bool kept_call_spares_pull(struct carried *c, const struct held_call *call);
 /* Takes a call that has just arrived. Returns true if the deputy has been asked for it before. */

@@ -3,7 +3,9 @@
 #include "job/guest/carried/trapped_calls.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/syscall.h>
 
 #include "ckpt/files/stat_shim.h"
@@ -52,11 +54,44 @@ static bool is_in_vfork(pid_t pid)
 	return proc_stat(pid, &st) == 0 && tasks_is_memory_shared(pid, st.parent);
 }
 
+const struct carried_entry *trapped_call_find_kept(const struct carried *c,
+						   const struct held_call *call)
+{
+	_cleanup_free_ char *info = NULL;
+	char file[32];
+
+	snprintf(file, sizeof(file), "fdinfo/%d", (int)call->args[0]);
+	return proc_read(call->tid, file, &info) < 0
+		       ? NULL
+		       : carried_find_inode(c, number_after(info, "\nino:", 10), false);
+}
+
+/*
+ * Most programs ask this about their standard input when they start. No regular file is a terminal
+ * or a socket, and a stat shim recognises the stand-in and asks again.
+ */
+static bool needs_no_real_file(const struct carried *c, const struct held_call *call)
+{
+	const uint32_t command = (uint32_t)call->args[1];
+	const uint64_t token = call->args[5];
+	const bool is_of_shim = stat_shim_serves(call->number) && (uint32_t)token &&
+				token >> TOKEN_MAGIC_SHIFT == TOKEN_MAGIC;
+	const struct carried_entry *e;
+
+	if (!is_of_shim && call->number != SYS_getpeername &&
+	    (call->number != SYS_ioctl || (command != TCGETS && command != TIOCGWINSZ)))
+		return false;
+	e = trapped_call_find_kept(c, call);
+	return e && e->is_regular;
+}
+
 int trapped_call_find_use(const struct carried *c, const struct held_call *call)
 {
 	static int escaped = -1; /* this one has got a number without a trap */
 	const int fd = call->number == SYS_arch_prctl ? escaped : find_deaf(c, call);
 
+	if (fd >= 0 && needs_no_real_file(c, call))
+		return -1;
 	if (fd < 0 || !traps_is_duplication(call) || !is_in_vfork(call->tid))
 		return fd;
 	escaped = fd;

@@ -8,6 +8,9 @@
 
 /* Returns the descriptor that the job cannot use so on this node, or -1. */
 int trapped_call_find_use(const struct carried *c, const struct held_call *call);
+/* Returns the entry of the kept descriptor that is the call's first argument, or NULL. */
+const struct carried_entry *trapped_call_find_kept(const struct carried *c,
+						   const struct held_call *call);
 /* If a stat shim asks about the stand-in of a kept descriptor, returns its entry; or NULL. */
 const struct carried_entry *trapped_call_find_seen(const struct carried *c,
 						   const struct held_call *call);

@@ -245,12 +245,14 @@ static void test_files(void **state)
 	assert_true(START(-1, log) && make_plan() && plan.file_count == 0);
 	assert_true(START(-1, log, log) && make_plan() && plan.file_count == 2 && plan.err_to_out);
 	assert_true(START(-1, -1, -1, open_file(O_RDWR)) && !make_plan());
-	assert_true(START(in, out) && make_plan() && plan.file_count == 2);
-	ASSERT_STREAM(0, 0, LINK_IN, true);
+	assert_true(START(-1, out) && make_plan() && plan.file_count == 1);
 	close(out);
-	assert_true(make_plan() && plan.file_count == 1 && plan.file_fds[0] == 0);
+	assert_true(make_plan() && plan.file_count == 0);
+	assert_true(START(in) && !make_plan());
 	lseek(in, 0, SEEK_END);
-	assert_true(START(in) && make_plan() && plan.file_count == 0);
+	assert_true(START(in) && !make_plan());
+	close(in);
+	assert_true(make_plan() && plan.file_count == 0);
 	child_flags = O_CLOEXEC;
 	assert_true(START(-1, -1, -1, open_file(O_RDONLY)) && !make_plan());
 	assert_true(START(-1, -1, -1, open_file(O_WRONLY)) && !make_plan());

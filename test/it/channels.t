@@ -1,0 +1,60 @@
+#!/bin/bash
+# Checks what a job finds in its input, and the order of what passes through its deputy.
+# everyday: a shared input file keeps its offset and kind
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+# shellcheck source=test/it/family.sh
+. "${0%/*}/family.sh"
+lab_need 2
+unbalanced
+
+# gives WANTED: runs the script on standard input with "family". There "spread COMMAND" runs a family whose children go to n2,
+# and in which "far CODE" always leaves. It runs Python with the module "work", and so does "play" for its standard input.
+gives() {
+	assert_eq "$(cat <(cat <<-'SH'
+		spread() { mosix-run --spread --on n2 --send far "$@"; }
+		play() { spread python3 -uc "from work import *"$'\n'"$(cat)"; }
+		program far /usr/bin/python3 <<<'import sys; sys.path.append("."); from work import *; exec(sys.argv[1])'
+		cat >work.py <<-'PY'
+		import fcntl, os, select, signal, socket, stat, subprocess, sys, termios, time
+		def where(): return "away" if " / fuse" in open("/proc/mounts").read() else "home"
+		def mark(name): open(name, "w").close()
+		def await_file(name):
+		    while not os.path.exists(name): time.sleep(0.02)
+		def worker(work):
+		    if pid := os.fork(): return pid
+		    while where() == "home": sum(range(3000000))
+		    work(); os._exit(0)
+		PY
+	SH
+	) - | family)" "$1"
+}
+
+# ------------------------------------------------------------------ shared input files
+
+grows() { # DESCRIPTOR
+	gives "b'' b'2' b'' b'4' away"$'\n'"b'5'" <<-SH
+		printf 1 >tasks
+		play <<-'PY'
+		f = $1; os.read(f, 9)
+		def add(text): open("tasks", "a").write(text)
+		def work():
+		    seen = [os.read(f, 1)]; add("23"); seen.append(os.read(f, 1)); mark("ready"); await_file("go")
+		    seen.append(os.read(f, 1)); add("45"); print(*seen, os.read(f, 1), where())
+		worker(work); await_file("ready"); os.read(f, 1); mark("go"); os.wait(); print(os.read(f, 9))
+		PY
+	SH
+}
+try "a worker that leaves at the end of a shared file keeps the common offset" grows 'os.open("tasks", os.O_RDONLY)'
+try "... also on standard input" grows 'os.dup2(os.open("tasks", os.O_RDONLY), 0)'
+
+input_file() { # EXPRESSION RESULT
+	gives "$2" <<-SH
+		printf abcdef >in
+		spread bash -c '{ read -n1; far "print($1, where())" <&0 & await done; wait; cat; } <in' >out &
+		until [ -s out ]; do sleep 0.02; done; : >done; wait; cat out
+	SH
+}
+try "a new program finds that a shared file on standard input is that file" input_file \
+	'os.fstat(0).st_size, os.path.samestat(os.fstat(0), os.stat(\"in\")), os.read(0, 2)' $'6 True b\'bc\' away\ndef'
+try "... and comes home to map it" input_file '__import__(\"mmap\").mmap(0, 0, prot=1)[:]' $'b\'abcdef\' home\nbcdef'
