@@ -42,7 +42,8 @@ executable('mosix-init', 'init/main.c', 'init/capabilities.c', 'init/descriptors
 )
 
 # Loaded into Python, which has no sanitizer's runtime.
-shared_module('mosix-far', 'split/far_library.c', 'split/own_semaphore.c', 'split/wide_count.c',
+shared_module('mosix-far', 'split/caught_signals.c', 'split/far_library.c',
+  'split/own_semaphore.c', 'split/wide_count.c',
   gnu_symbol_visibility: 'hidden',
   name_prefix: '',
   c_args: job_args,

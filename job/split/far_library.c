@@ -26,6 +26,7 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/word_list.h"
+#include "job/split/caught_signals.h"
 #include "job/split/own_semaphore.h"
 #include "job/watcher/deputy_call.h"
 #include "job/watcher/wide_variables.h"
@@ -58,6 +59,8 @@ static enum {
 static void *_Atomic opened[FAR_SEMAPHORES_MAX]; /* stand-ins, by key */
 /* The last argument of FAR_CALL. */
 static _Thread_local uint64_t written __attribute__((tls_model("initial-exec")));
+/* A handler has run while the thread tried this semaphore in vain. */
+static _Thread_local const sem_t *tried __attribute__((tls_model("initial-exec")));
 
 static struct {
 	__typeof__(sem_wait) *sem_wait, *sem_trywait, *sem_post, *sem_close;
@@ -199,15 +202,30 @@ static int call_now(enum far_op op, uintptr_t what)
 	return r;
 }
 
+static int try_far(const sem_t *s)
+{
+	const uint64_t earlier = caught_signals_begin();
+	const int r = call_now(FAR_WAIT, key_of(s));
+
+	tried = r < 0 && caught_signals_interrupt(false) ? s : NULL;
+	if (!tried)
+		caught_signals_end(earlier);
+	return r;
+}
+
+/* Python tries first, and then waits without a look at its signals. Here that try takes long. */
 static int wait_far(const sem_t *s, clockid_t clock, const struct timespec *until)
 {
-	long ms;
+	const uint64_t earlier = tried == s ? 0 : caught_signals_begin();
 	int r;
 
+	tried = NULL;
 	do {
-		ms = next_wait_ms(clock, until);
-		r = call(FAR_WAIT, key_of(s), ms);
+		r = call(FAR_WAIT, key_of(s), next_wait_ms(clock, until));
+		if (r < 0 && errno == FAR_AGAIN && caught_signals_interrupt(!until))
+			errno = EINTR;
 	} while (r < 0 && errno == FAR_AGAIN);
+	caught_signals_end(earlier);
 	if (r < 0 && errno == EAGAIN)
 		errno = ETIMEDOUT;
 	return r;
@@ -231,7 +249,7 @@ EXPORT int sem_timedwait(sem_t *s, const struct timespec *until)
 
 EXPORT int sem_trywait(sem_t *s)
 {
-	return leave(s, enter(s) ? call_now(FAR_WAIT, key_of(s)) : REAL(sem_trywait)(s));
+	return leave(s, enter(s) ? try_far(s) : REAL(sem_trywait)(s));
 }
 
 EXPORT ssize_t write(int fd, const void *data, size_t len)
@@ -347,10 +365,14 @@ EXPORT int sem_close(sem_t *s)
 
 /* ------------------------------------------------------------------------------- poll() */
 
-/* Asks home about the inputs on demand, and the kernel about the others. Waits @ms at most. */
+/*
+ * Asks home about the inputs on demand, and the kernel about the others. Waits @ms at most. As in
+ * Linux, a signal gives EINTR only if no descriptor is ready.
+ */
 static int poll_once(struct pollfd *fds, nfds_t count, long ms)
 {
 	struct pollfd near[POLL_FDS_MAX] = {0};
+	bool is_interrupted = false;
 	int ready = 0, r;
 
 	for (nfds_t i = 0; i < count; i++) {
@@ -359,25 +381,35 @@ static int poll_once(struct pollfd *fds, nfds_t count, long ms)
 		if (!(fds[i].events & POLLIN) || fds[i].fd < 0)
 			continue;
 		r = call(FAR_POLL, (uintptr_t)fds[i].fd, count == 1 ? ms : 0);
+		if (r < 0 && errno == EINTR) {
+			is_interrupted = true;
+			ms = 0;
+			r = call_now(FAR_POLL, (uintptr_t)fds[i].fd);
+		}
 		if (r < 0 && errno == EBADF)
 			continue;
-		if (r < 0)
-			return errno == FAR_AGAIN ? 0 : -1;
-		fds[i].revents = (short)r;
+		if (r < 0 && errno != FAR_AGAIN)
+			return -1;
+		fds[i].revents = (short)MAX(r, 0);
 		near[i].fd = -1;
 		ready += r > 0;
 		ms = ready ? 0 : MIN(ms, MIXED_POLL_MS);
 	}
-	if (count == 1 && near[0].fd != fds[0].fd)
-		return ready;
-	r = REAL(poll)(near, count, (int)ms);
+	r = count == 1 && near[0].fd != fds[0].fd ? 0 : REAL(poll)(near, count, (int)ms);
+	if (r < 0 && errno != EINTR)
+		return -1;
 	for (nfds_t i = 0; r > 0 && i < count; i++)
 		fds[i].revents |= near[i].revents;
-	return r < 0 ? r : r + ready;
+	ready += MAX(r, 0);
+	if (ready || !(r < 0 || is_interrupted || caught_signals_interrupt(false)))
+		return ready;
+	errno = EINTR;
+	return -1;
 }
 
 static int poll_far(struct pollfd *fds, nfds_t count, int timeout_ms)
 {
+	const uint64_t earlier = caught_signals_begin();
 	struct timespec until;
 	long ms;
 	int r;
@@ -390,6 +422,7 @@ static int poll_far(struct pollfd *fds, nfds_t count, int timeout_ms)
 		ms = next_wait_ms(CLOCK_MONOTONIC, timeout_ms < 0 ? NULL : &until);
 		r = poll_once(fds, count, ms);
 	} while (r == 0 && ms);
+	caught_signals_end(earlier);
 	return r;
 }
 
