@@ -81,6 +81,10 @@ static void check_file(struct look *l, struct holding *h, const char *info)
 		look_report(l, RESOURCE_UNREAD_TERMINAL, h, NULL);
 	if (load == TERMINAL_TOO_FULL)
 		look_report(l, RESOURCE_FULL_TERMINAL, h, NULL);
+	if (load == TERMINAL_UNOPENED)
+		look_report(l, RESOURCE_UNOPENED_TERMINAL, h, NULL);
+	if (load == TERMINAL_STOPPED)
+		look_report(l, RESOURCE_STOPPED_TERMINAL, h, NULL);
 	if (!S_ISDIR(st.stx_mode) || !walk_is_open(h, info, &directory))
 		return;
 	if (look_wants(l, RESOURCE_OPEN_WALK)) {

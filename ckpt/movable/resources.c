@@ -176,6 +176,12 @@ static const struct {
 	/* Only a move takes such data along. */
 	[RESOURCE_UNREAD_TERMINAL] = {FOR(0, DELAYS, DELAYS, 0), UNREAD_TERMINAL},
 	[RESOURCE_FULL_TERMINAL] = {ALWAYS(DELAYS), UNREAD_TERMINAL},
+	[RESOURCE_UNOPENED_TERMINAL] = {ALWAYS(DELAYS),
+		"it has not opened the other end of a terminal that it has made{in}; try again "
+		"when it has"},
+	[RESOURCE_STOPPED_TERMINAL] = {ALWAYS(DELAYS),
+		"a terminal that it has made takes no output, as after Ctrl-S{in}; try again "
+		"when it does"},
 	[RESOURCE_OPEN_WALK] = {ALWAYS(DELAYS),
 		"it is reading the directory {detail}, whose device differs on another "
 		"node{in}" SOON, NUMBERS},

@@ -89,6 +89,12 @@ enum terminal_load own_terminal_load(struct snapshot *job, struct held_ends *hel
 	bytes = terminal_unread(fd);
 	if (bytes > TERMINAL_CARRIED_MAX)
 		return TERMINAL_TOO_FULL;
+	if (fd >= 0 && is_master(h)) {
+		if (terminal_is_unopened(fd, holds_other_end(job, held, h)))
+			return TERMINAL_UNOPENED;
+		if (terminal_is_stopped(fd))
+			return TERMINAL_STOPPED;
+	}
 	return bytes ? TERMINAL_UNREAD : TERMINAL_EMPTY;
 }
 

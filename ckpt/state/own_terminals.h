@@ -38,7 +38,13 @@ struct held_ends {
 
 void held_ends_done(struct held_ends *held);
 
-enum terminal_load { TERMINAL_EMPTY, TERMINAL_UNREAD, TERMINAL_TOO_FULL };
+enum terminal_load {
+	TERMINAL_EMPTY,
+	TERMINAL_UNREAD,
+	TERMINAL_TOO_FULL,
+	TERMINAL_UNOPENED, /* it may hold input that nobody can see */
+	TERMINAL_STOPPED,  /* it may hold an echo that nobody can see */
+};
 
 /* Says what waits at descriptor @h, if that is an end of such a terminal. */
 enum terminal_load own_terminal_load(struct snapshot *job, struct held_ends *held,

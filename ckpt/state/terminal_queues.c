@@ -49,6 +49,19 @@ static int open_slave(int master)
 	return fd < 0 ? -errno : fd;
 }
 
+bool terminal_is_unopened(int master, bool slave_is_open)
+{
+	return !slave_is_open && !(fd_poll(master, POLLHUP, 0) & POLLHUP) && tcgetsid(master) < 0;
+}
+
+bool terminal_is_stopped(int master)
+{
+	_cleanup_fd_ int slave = open_slave(master);
+
+	return !(fd_poll(master, POLLOUT, 0) & POLLOUT) ||
+	       (slave >= 0 && !(fd_poll(slave, POLLOUT, 0) & POLLOUT));
+}
+
 static bool edits_lines(const struct termios *modes)
 {
 	return (modes->c_lflag & (ICANON | EXTPROC)) == ICANON;
@@ -215,8 +228,7 @@ int terminal_queues_take(int master, bool slave_is_open, int limit, struct termi
 {
 	init_queues(ret);
 	ret->note.is_hung_up = fd_poll(master, POLLHUP, 0) & POLLHUP;
-	return take_queues(master, slave_is_open || ret->note.is_hung_up || tcgetsid(master) >= 0,
-			   limit, ret);
+	return take_queues(master, !terminal_is_unopened(master, slave_is_open), limit, ret);
 }
 
 /* ------------------------------------------------------------------ filling */

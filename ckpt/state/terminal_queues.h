@@ -22,6 +22,10 @@ struct terminal_queues {
 
 /* Counts the bytes that wait at either end. A status of packet mode counts as too many. */
 int terminal_unread(int end);
+/* True if nobody has ever opened the slave. Its input cannot be seen without hanging it up. */
+bool terminal_is_unopened(int master, bool slave_is_open);
+/* True if an end takes no output, as after Ctrl-S. The slave must have been open. */
+bool terminal_is_stopped(int master);
 /*
  * Fills @ret, which also after an error holds what was taken. Fails with -ENOBUFS if an end is full
  * or has more than @limit bytes. It leaves a slave alone that was never open, because closing that

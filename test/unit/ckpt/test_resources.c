@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pty.h>
 #include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
@@ -167,7 +168,21 @@ static bool make_signalling_pipe(void)
 
 static bool make_terminal(void)
 {
+	int master, slave;
+
+	return openpty(&master, &slave, NULL, NULL, NULL) == 0;
+}
+
+static bool make_unopened_terminal(void)
+{
 	return posix_openpt(O_RDWR | O_NOCTTY) >= 0;
+}
+
+static bool make_stopped_terminal(void)
+{
+	int master, slave;
+
+	return openpty(&master, &slave, NULL, NULL, NULL) == 0 && tcflow(slave, TCOOFF) == 0;
 }
 
 static bool make_shared_memory(void)
@@ -231,6 +246,8 @@ static const struct sample {
 	{make_pidfd, {0, 0, 0, V}, "pidfd"},
 	{make_signalling_pipe, {0, 0, 0, V}, "with O_ASYNC"},
 	{make_terminal, {0, 0, 0, V}, "has the device /dev/pt"},
+	{make_unopened_terminal, {D, D, D, D | V}, "has not opened the other end of a terminal"},
+	{make_stopped_terminal, {D, D, D, D | V}, "takes no output, as after Ctrl-S"},
 	{make_shared_memory, {0, 0, 0, V}, "shares memory"},
 	{make_deleted_directory, {R, R, R, R}, "/gone (deleted) as its working directory"},
 	{make_traced,
