@@ -46,7 +46,8 @@
 #define SCRATCH 256
 /* How long to wait for a cgroup that was already frozen to be frozen again. */
 #define REFREEZE_MS 100
-#define WAKE_MS 5 /* between two calls of call_waits.wake */
+#define STOPPED_FREEZE_MS 5000 /* for one whose threads are all stopped */
+#define WAKE_MS 5              /* between two calls of call_waits.wake */
 /* A thread may first run this long after a thaw. */
 #define THAW_LATENCY_USEC 5000
 
@@ -398,23 +399,24 @@ static void shorten_timeout(pid_t tid, struct user_regs_struct *r, uint64_t nr, 
 
 /* ------------------------------------------------------------------ threads */
 
-static bool continue_write(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+static int continue_write(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	return short_write_continue(tid, r);
 }
 
-static bool repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+static int repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
-	uint64_t nr = r->orig_rax;
+	const uint64_t nr = r->orig_rax;
+	const int continued = short_write_continue(tid, r);
 
-	if (short_write_continue(tid, r))
-		return true;
+	if (continued)
+		return continued;
 	if ((r->rax != (reg)-EINTR && r->rax != (reg)-RESTARTBLOCK) || !call_is_restartable(nr))
-		return false;
+		return 0;
 	shorten_timeout(tid, r, nr, usec);
 	/* Only the kernel knows whether a handler will run first: the job may stay stopped. */
 	r->rax = (reg)-RESTARTNOHAND;
-	return true;
+	return 1;
 }
 
 static bool is_before_call(pid_t tid, const struct user_regs_struct *r)
@@ -467,20 +469,20 @@ static int interruption_code(const struct user_regs_struct *r)
  * handler there, and pause() would then wait for ever. So put the thread back into the call, and
  * let the kernel choose between EINTR and a restart. rcx shows that it has been in that call.
  */
-static bool resume_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+static int resume_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	const int code = r->rcx == r->rip + SYSCALL_INSN_LEN ? interruption_code(r) : 0;
 
 	/* A computing thread's code may lie on a page that has not arrived yet. */
 	if ((!usec && !code) || !is_before_call(tid, r))
-		return false;
+		return 0;
 	shorten_timeout(tid, r, r->rax, usec);
 	if (code) {
 		r->orig_rax = r->rax;
 		r->rax = (reg)-code;
 		r->rip = r->rcx;
 	}
-	return true;
+	return 1;
 }
 
 /* Returns the signals that have a handler, and that the thread does not block. */
@@ -515,9 +517,10 @@ static void forget_wait(struct call_waits *w, pid_t inner)
 
 struct change {
 	struct call_waits *waits;
-	bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec);
+	int (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec); /* see change_regs() */
 	bool (*wants)(pid_t pid, pid_t tid); /* chooses among threads without a measured wait */
 	int error;                           /* the first; the other threads are still changed */
+	bool lacks_page;                     /* see SHORT_WRITE_LACKS_PAGE */
 };
 
 static bool is_socket(pid_t pid, int fd)
@@ -544,7 +547,7 @@ static bool is_in_restartable_call(pid_t pid, pid_t tid)
 	if (!read_call(tid, &nr, args))
 		return is_between_stops(tid);
 	return call_is_restartable(nr) && (!is_socket_call(nr) || is_socket(pid, (int)args[0]) ||
-					   short_write_is_possible(tid, nr, args[0], args[2]));
+					   short_write_is_possible(tid, nr, args));
 }
 
 static bool may_have_short_write(pid_t pid, pid_t tid)
@@ -553,25 +556,26 @@ static bool may_have_short_write(pid_t pid, pid_t tid)
 
 	if (!read_call(tid, &nr, args))
 		return is_between_stops(tid);
-	return short_write_is_possible(tid, nr, args[0], args[2]);
+	return short_write_is_possible(tid, nr, args);
 }
 
-/* Lets @fn change a stopped thread's registers. Returns 1 if it did, 0, or a negative errno. */
+/* Lets @fn change a stopped thread's registers, and return 1 then. Returns its result or -errno. */
 static int change_regs(pid_t tid, uint64_t usec,
-		       bool (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec))
+		       int (*fn)(pid_t tid, struct user_regs_struct *r, uint64_t usec))
 {
 	struct user_regs_struct regs;
 	int r = thread_get_regs(tid, &regs);
 
 	if (r < 0)
 		return r == -ENOTSUP ? 0 : r;
-	if (!fn(tid, &regs, usec))
-		return 0;
+	r = fn(tid, &regs, usec);
+	if (r != 1)
+		return r;
 	r = thread_set_regs(tid, &regs);
 	return r < 0 ? r : 1;
 }
 
-static int change_thread(const struct change *c, pid_t pid, pid_t tid)
+static int change_thread(struct change *c, pid_t pid, pid_t tid)
 {
 	struct thread_stop stop;
 	uint64_t usec;
@@ -588,7 +592,8 @@ static int change_thread(const struct change *c, pid_t pid, pid_t tid)
 		return r == -ESRCH || r == -EBUSY ? 0 : r;
 	r = change_regs(tid, usec, c->fn);
 	thread_release(&stop);
-	if (r > 0)
+	c->lacks_page |= r == SHORT_WRITE_LACKS_PAGE;
+	if (r == 1)
 		forget_wait(c->waits, inner); /* the call restarts with the remaining time */
 	return r == -ESRCH || r > 0 ? 0 : r;
 }
@@ -603,16 +608,40 @@ static int try_thread(void *arg, pid_t pid, pid_t tid)
 	return 0;
 }
 
+static int continue_on_new_page(void *arg, pid_t pid, pid_t tid)
+{
+	int r = change_regs(tid, 0, continue_write);
+
+	if (r == SHORT_WRITE_LACKS_PAGE) {
+		r = short_write_add_page(pid, tid);
+		if (r == 0)
+			r = change_regs(tid, 0, continue_write);
+	}
+	return r == -ESRCH || r > 0 ? 0 : r;
+}
+
+static int continue_on_new_pages(void *cgroup)
+{
+	return tasks_each_thread(*(const char **)cgroup, continue_on_new_page, NULL);
+}
+
 static int change_threads(const char *cgroup, struct change *c)
 {
-	const int r = tasks_each_thread(cgroup, try_thread, c);
+	int r = tasks_each_thread(cgroup, try_thread, c);
 
+	if (r == 0 && c->lacks_page) {
+		r = thread_stops_call_beside_vfork(cgroup, STOPPED_FREEZE_MS, continue_on_new_pages,
+						   &cgroup);
+		/* A thread cannot be stopped, as when a debugger traces it. */
+		if (r == -EPERM || r == -EBUSY)
+			r = 0;
+	}
 	return r < 0 ? r : c->error;
 }
 
 int calls_repair(const char *cgroup, struct call_waits *w)
 {
-	struct change c = {w, repair_regs, is_in_restartable_call, 0};
+	struct change c = {w, repair_regs, .wants = is_in_restartable_call};
 
 	/*
 	 * On this node the time spent frozen counts as waited. After a move it does not, because
@@ -628,7 +657,7 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 
 int calls_continue_writes(const char *cgroup)
 {
-	struct change c = {&(struct call_waits){0}, continue_write, may_have_short_write, 0};
+	struct change c = {&(struct call_waits){0}, continue_write, .wants = may_have_short_write};
 
 	return change_threads(cgroup, &c);
 }
@@ -647,7 +676,7 @@ int calls_thaw(const char *cgroup, struct call_waits *w)
 
 int calls_shorten(const char *cgroup, struct call_waits *w)
 {
-	struct change c = {w, resume_regs, may_run_handler, 0};
+	struct change c = {w, resume_regs, .wants = may_run_handler};
 
 	return change_threads(cgroup, &c);
 }

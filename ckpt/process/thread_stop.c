@@ -6,15 +6,21 @@
 #include "ckpt/process/thread_stop.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
+#include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/number.h"
 #include "common/system/cgroup.h"
+#include "common/system/proc.h"
 
 int thread_seize(pid_t tid, long options)
 {
@@ -150,10 +156,25 @@ static int hold_thread(void *threads, pid_t pid, pid_t tid)
 	return r;
 }
 
-int thread_stops_call(const char *cgroup, int freeze_ms, int (*fn)(void *arg), void *arg)
+static int hold_unless_in_vfork(void *threads, pid_t pid, pid_t tid)
+{
+	_cleanup_free_ char *call = NULL;
+	const int r = hold_thread(threads, pid, tid);
+	uint64_t nr;
+
+	if (r != -EBUSY || tasks_read_last_call(AT_FDCWD, proc_path(tid, ".").s, &call) < 0)
+		return r;
+	nr = number_after(call, "", 10);
+	if (nr == SYS_clone)
+		return number_after(call, " 0x", 16) & CLONE_VFORK ? 0 : r;
+	return nr == SYS_vfork || nr == SYS_clone3 ? 0 : r;
+}
+
+static int call_while_held(const char *cgroup, int (*hold)(void *threads, pid_t pid, pid_t tid),
+			   int freeze_ms, int (*fn)(void *arg), void *arg)
 {
 	struct thread_stops threads = {0};
-	int r = tasks_each_thread(cgroup, hold_thread, &threads), e;
+	int r = tasks_each_thread(cgroup, hold, &threads), e;
 
 	if (r == 0)
 		r = cgroup_thaw(cgroup);
@@ -167,4 +188,15 @@ int thread_stops_call(const char *cgroup, int freeze_ms, int (*fn)(void *arg), v
 	}
 	e = thread_stops_release(&threads);
 	return r < 0 ? r : e;
+}
+
+int thread_stops_call(const char *cgroup, int freeze_ms, int (*fn)(void *arg), void *arg)
+{
+	return call_while_held(cgroup, hold_thread, freeze_ms, fn, arg);
+}
+
+int thread_stops_call_beside_vfork(const char *cgroup, int freeze_ms, int (*fn)(void *arg),
+				   void *arg)
+{
+	return call_while_held(cgroup, hold_unless_in_vfork, freeze_ms, fn, arg);
 }

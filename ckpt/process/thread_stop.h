@@ -64,5 +64,8 @@ int thread_stops_release(struct thread_stops *s);
  * result of @fn or a negative errno.
  */
 int thread_stops_call(const char *cgroup, int freeze_ms, int (*fn)(void *arg), void *arg);
+/* Likewise, but passes over the threads that wait in vfork() for a child that is stopped too. */
+int thread_stops_call_beside_vfork(const char *cgroup, int freeze_ms, int (*fn)(void *arg),
+				   void *arg);
 
 #endif

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that a write() which waits for its reader returns the whole count, whatever freezes the job meanwhile.
-# everyday: a long write to a pipe, socket or terminal goes on through moves and freezes; a signal still ends it
-# campaign: parking and checkpoints; many moves while the reader takes pieces
+# everyday: a long write to a pipe, socket or terminal goes on through moves and freezes, also in a static program; a signal still ends it
+# campaign: further calls; a stopped terminal; parking and checkpoints; many moves while the reader takes pieces
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -12,15 +12,18 @@ unbalanced
 on_exit 'lab sh n1 sh -c "rm -rf $job_base/work/long_writes.t* $job_base/work/writer"'
 
 # A child makes one write, and exits with 0 only for the whole count. take(N) reads N more bytes, and checks them.
-begin() { # KIND
+begin() { # KIND [CALL]
 	cat <<-PY
 		import os, random, select, signal, socket, tty
 		data, taken = random.randbytes(4 << 20), 0
 		near, far = {"pipe": os.pipe, "terminal": os.openpty, "socket": lambda: [s.detach() for s in socket.socketpair()]}["$1"]()
 		if os.isatty(far): tty.setraw(far)
 		signal.signal(signal.SIGUSR1, lambda *_: None); signal.siginterrupt(signal.SIGUSR1, False)
+		pieces = [data[:5], b"", data[5:400000], data[400000:400001], data[400001:]]
+		def static():
+		    os.dup2(os.memfd_create("data"), 0); os.pwrite(0, data, 0); os.dup2(far, 1); os.execl("../writer/static", "static")
 		child = os.fork()
-		if not child: os._exit(os.write(far, data) != len(data))
+		if not child: os._exit(${2:-os.write(far, data)} != len(data))
 		def is_waiting(): return select.select([near], [], [], 0)[0] and ") S " in open(f"/proc/{child}/stat").read()
 		def take(count):
 		    global taken
@@ -37,8 +40,8 @@ begin() { # KIND
 piece='take(300000)'
 rest='take(len(data) - taken); print(os.wait()[1])'
 
-moved() { # KIND
-	start '-n n1' "$(begin "$1")" "$piece" "$piece" "$rest"
+moved() { # KIND [CALL]
+	start '-n n1' "$(begin "$@")" "$piece" "$piece" "$rest"
 	job_move "$name" n2
 	go_on 1
 	job_move "$name" n3
@@ -49,14 +52,37 @@ moved() { # KIND
 try "a write to a pipe goes on through moves" moved pipe
 try "... and one to a socket" moved socket
 
-frozen() { # KIND
-	start '-n n1' "$(begin "$1")" "$piece" "$rest"
+frozen() { # KIND [CALL]
+	start '-n n1' "$(begin "$@")" "$piece" "$rest"
 	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
 	go_on 1
 	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
 	ends_with 2 0
 }
 try "a write to a terminal goes on through freezes" frozen terminal
+try "... and so does a writev() to a pipe" frozen pipe 'os.writev(far, pieces)'
+
+static_program() { # STEP [WAITS-IN-VFORK]
+	job_dir writer
+	lab sh -u alice n1 gcc -static -DWAITS="${2:-0}" -x c -o work/writer/static - <<-'C'
+		#include <unistd.h>
+		static char data[4 << 20];
+		int main(void) {
+			int ends[2], began[2];
+			if (WAITS && !pipe(ends) && !pipe(began)) {
+				if (!fork()) {
+					close(ends[1]);
+					if (!vfork()) _exit(write(began[1], "", 1) + read(ends[0], data, 1));
+					_exit(0);
+				}
+				read(began[0], data, 1);
+			}
+			return write(1, data, read(0, data, sizeof(data))) != sizeof(data);
+		}
+	C
+	"$1" pipe 'static()'
+}
+try "the write of a static program goes on through moves" static_program moved
 
 signalled() {
 	start '-n n1' "$(begin pipe)" 'os.kill(child, signal.SIGUSR1); print(os.waitstatus_to_exitcode(os.wait()[1]))'
@@ -120,7 +146,42 @@ waiting_eof() {
 }
 try "an end of file that waits there survives a checkpoint and a move" waiting_eof
 
+unopened() {
+	start '-n n1' "import os; near = os.posix_openpt(os.O_RDWR); os.unlockpt(near); os.write(near, b'in\\n')" \
+		'far = os.open(os.ptsname(near), os.O_RDWR | os.O_NOCTTY)' 'print(os.read(far, 9))'
+	refused 'has not opened the other end of a terminal' mosixctl migrate "$job" n2
+	go_on 1
+	job_move "$name" n2
+	ends_with 2 "b'in\\n'"
+}
+try "a job stays until it has opened the other end of such a terminal, which may hold input" unopened
+
 campaign || exit 0
+
+stopped() {
+	start '-n n1' "import os; near, far = os.openpty(); os.write(near, b'\\23in\\n'); os.read(far, 9)" \
+		"os.write(near, b'\\21'); print(os.read(near, 9))" pass
+	refused 'takes no output, as after Ctrl-S' mosixctl migrate "$job" n2
+	go_on 1
+	job_move "$name" n2
+	ends_with 2 "b'in\\r\\n'"
+}
+try "... and while Ctrl-S holds back an echo" stopped
+
+try "a writev() to a pipe goes on through moves" moved pipe 'os.writev(far, pieces)'
+try "... and so does a sendmsg()" moved socket 'socket.socket(fileno=far).sendmsg(pieces)'
+try "the write of a static program goes on through freezes" static_program frozen
+try "... even while another process waits in vfork()" static_program frozen 1
+try "... and so does a writev() to a terminal" frozen terminal 'os.writev(far, pieces)'
+
+whole_message() {
+	start '-n n1' "import os, select, socket; near, far = socket.socketpair(); near.send(b'one')
+if not os.fork(): near.close(); print(far.recv(6, socket.MSG_WAITALL)); exit()
+while select.select([far], [], [], 0)[0]: pass" "near.send(b'two'); near.close(); os.wait()"
+	job_move "$name" n2
+	ends_with 1 "b'onetwo'"
+}
+try "recv() with MSG_WAITALL still waits for all" whole_message
 
 full_terminal() { # WRITTEN-END DATA READ-END
 	start '-n n1' "import os, termios; near, far = os.openpty()
@@ -267,16 +328,19 @@ try "a socket whose reader leaves gives the count so far, and no SIGPIPE" closed
 try "... but a pipe gives SIGPIPE" closed pipe -13
 
 # The filter kills its process for poll().
-filtered() { # OPTION
+filtered() { # OPTION [CALL]
 	start "$1" "import ctypes, struct
 code = ctypes.create_string_buffer(struct.pack('HBBI' * 4, 32, 0, 0, 0, 21, 0, 1, 7, 6, 0, 0, 1 << 31, 6, 0, 0, 0x7fff0000))
 libc = ctypes.CDLL(None); libc.prctl(38, 1, 0, 0, 0)
 assert libc.prctl(22, 2, struct.pack('HP', 4, ctypes.addressof(code))) == 0
-$(begin pipe)" 'os.read(near, 1 << 20); print(os.waitstatus_to_exitcode(os.wait()[1]))'
+$(begin pipe "${2:-}")" "$piece" "$rest"
 	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
-	ends_with 1 1
+	go_on 1
+	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
+	ends_with 2 0
 }
-try "a program with its own seccomp filter gets the short count" filtered -nn1
+try "a program with its own seccomp filter goes on without poll()" filtered -nn1
+try "... also in writev()" filtered -nn1 'os.writev(far, pieces)'
 try "... also without a tether" filtered '-nn1 --no-tether'
 try "... and in a job that has no filter of MOSIX" filtered -h
 
