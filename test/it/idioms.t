@@ -3,7 +3,7 @@
 # IDIOMS='--kinds kill/away --seed 7' repeats a program that has failed. IDIOMS="--kinds * --programs 200" also draws the
 # kinds that are known to differ.
 # everyday: programs that share files, pipes, locks and signals give the plain run's result with --spread
-# campaign: 2,000 such programs
+# campaign: 2,000 such programs; programs of all kinds that are not known to differ, also without real-time threads
 # time limit: 3600 s
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -24,6 +24,15 @@ if [ -n "${IDIOMS:-}" ]; then
 	exit
 fi
 
-count=16
-! campaign || count=2000
-try "generated programs give the same result with --spread" compare --kinds family/spread --programs $count
+try "generated programs give the same result with --spread" compare --kinds family/spread --programs 16
+campaign || exit 0
+try "so do further ones" compare --kinds family/spread --seed 17 --programs 1984
+try "programs of all kinds give the same result" compare --seed 2001 --programs 1000
+
+# A kernel that schedules real-time threads by control group gives none to a node with a CPU limit.
+without_real_time() {
+	requires "needs a kernel with CONFIG_RT_GROUP_SCHED" fails lab sh n2 chrt -f 1 true
+	compare --seed 3001 --programs 300
+}
+prepare --cpu 200
+try "so they do on nodes without real-time threads" without_real_time
