@@ -92,6 +92,8 @@ static const struct message_info table[] = {
 	ROW(MOVE_BULK,           D(move_ref),            SMALL,       0,          TO_GUEST),
 	ROW(MOVE_REQUEST,        D(move_request),        SMALL,       0,          PEER),
 	ROW(MOVE_RESULT,         D(move_result),         SMALL,       0,          PEER),
+	ROW(MOVE_SIGNALS,        D(move_signals),        LARGE,       0,          PEER | FROM_GUEST),
+	ROW(MOVE_SIGNALS_ORDER,  D(move_signals),        LARGE,       0,          PEER | TO_GUEST),
 
 	ROW(LINK,                RAW,                    LINK_MAX,    0,          PEER | LINKS),
 	ROW(LINK_UP,             D(link_up),             SMALL,       0,          PEER | TO_USER | TO_GUEST),

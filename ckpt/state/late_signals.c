@@ -13,9 +13,9 @@
 #include "ckpt/images.pb-c.h"
 #include "ckpt/process/inject.h"
 #include "ckpt/process/tasks.h"
-#include "common/cleanup.h"
+#include "ckpt/process/thread_stop.h"
+#include "common/array.h"
 #include "common/clock.h"
-#include "common/number.h"
 #include "common/system/proc.h"
 
 #define TASK_STOPPED 3u
@@ -24,8 +24,10 @@
 struct queue {
 	int images;
 	int64_t begun_ms;
-	pid_t thread;     /* in the job's namespace; 0: the process */
-	uint64_t unsaved; /* pending, but not in the image */
+	pid_t thread;         /* in the job's namespace; 0: the process */
+	uint64_t unsaved;     /* pending, but not in the image */
+	uint32_t saved[NSIG]; /* how often the image has each signal */
+	struct pending_signals *collected;
 	int (*check)(struct queue *q, pid_t pid, pid_t tid);
 };
 
@@ -45,8 +47,10 @@ static int drop_saved_signals(ProtobufCMessage *entry, void *arg)
 		if (saved->signals[i]->siginfo.len < sizeof(signal))
 			return -EBADMSG;
 		memcpy(&signal, saved->signals[i]->siginfo.data, sizeof(signal));
-		if (signal > 0 && signal < NSIG)
-			q->unsaved &= ~SIGNAL_BIT(signal);
+		if (signal <= 0 || signal >= NSIG)
+			continue;
+		q->unsaved &= ~SIGNAL_BIT(signal);
+		q->saved[signal]++;
 	}
 	/* criu notes the stop before it saves the signals, and its restore discards a SIGCONT. */
 	if (core->tc && core->tc->task_state == TASK_STOPPED)
@@ -183,16 +187,55 @@ static int rearm_queue(struct queue *q, pid_t pid, pid_t tid)
 	return r < 0 ? r : edit_core(q, pid, rearm_senders);
 }
 
+/* The kernel's own signals are left out: the job's timers and files send them again. */
+static int collect_signal(struct queue *q, pid_t inner, const siginfo_t *si)
+{
+	struct pending_signals *l = q->collected;
+	const struct pending_signal s = {inner, (int16_t)si->si_signo,
+					 (int16_t)(q->thread ? SI_TKILL : si->si_code),
+					 si->si_code == SI_QUEUE ? (uintptr_t)si->si_ptr : 0};
+
+	if (q->saved[si->si_signo]) {
+		q->saved[si->si_signo]--;
+		return 0;
+	}
+	if (si->si_code != SI_USER && si->si_code != SI_QUEUE && si->si_code != SI_TKILL)
+		return 0;
+	return ARRAY_APPEND(l->list, l->capacity, l->count, s);
+}
+
+static int collect_queue(struct queue *q, pid_t pid, pid_t tid)
+{
+	struct __ptrace_peeksiginfo_args at = {.flags = q->thread ? 0 : PTRACE_PEEKSIGINFO_SHARED,
+					       .nr = 1};
+	struct thread_stop stop;
+	siginfo_t si;
+	pid_t inner;
+	int r;
+
+	if (!q->unsaved)
+		return 0;
+	r = proc_ns_pid(tid, &inner);
+	if (r == 0)
+		r = edit_core(q, tid, drop_saved_signals);
+	if (r == 0)
+		r = thread_stop(&stop, tid);
+	if (r < 0)
+		return r;
+	for (; r == 0 && ptrace(PTRACE_PEEKSIGINFO, tid, &at, &si) == 1; at.off++)
+		r = collect_signal(q, inner, &si);
+	(void)thread_release(&stop);
+	return r;
+}
+
 static int check_thread(void *arg, pid_t pid, pid_t tid)
 {
 	struct queue shared = *(const struct queue *)arg, own = shared;
-	_cleanup_free_ char *status = NULL;
+	const struct pending_masks pending = pending_signals_of(tid);
 	int r = 0;
 
-	if (proc_read(tid, "status", &status) < 0)
-		return 0;
-	own.unsaved = number_after(status, "\nSigPnd:", 16);
-	shared.unsaved = number_after(status, "\nShdPnd:", 16);
+	own.unsaved = pending.of_thread;
+	shared.unsaved = pending.of_process;
 	if (own.unsaved && proc_ns_pid(tid, &own.thread) == 0)
 		r = own.check(&own, pid, tid);
 	return r == 0 && tid == pid ? shared.check(&shared, pid, tid) : r;
@@ -217,4 +260,19 @@ int late_signals_check(const char *cgroup, int images, int64_t begun_ms, struct 
 		return err_set(e, -EAGAIN, "the job got signal %d while it was saved: try again",
 			       r);
 	return r < 0 ? err_sys(e, r, "cannot check the job's signals") : 0;
+}
+
+int late_signals_is_saved(int images, pid_t pid, int signal)
+{
+	struct queue q = {.images = images, .unsaved = SIGNAL_BIT(signal)};
+	const int r = edit_core(&q, pid, drop_saved_signals);
+
+	return r < 0 ? r : !q.unsaved;
+}
+
+int late_signals_collect(struct pending_signals *l, int images, pid_t pid)
+{
+	struct queue q = {.images = images, .collected = l, .check = collect_queue};
+
+	return tasks_each_thread_of(pid, check_thread, &q);
 }

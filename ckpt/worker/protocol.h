@@ -41,7 +41,10 @@ enum engine_event_kind {
 	ENGINE_READY = 1,
 	/* @bytes have been transferred so far; or, at the destination, @text is a warning. */
 	ENGINE_PROGRESS,
-	/* Source: the destination has all images. criu holds the job, and the cgroup is frozen. */
+	/*
+	 * Source: the destination has all images. criu holds the job, and the cgroup is frozen. If
+	 * the job is parked, @data is its pending_signals_digest(), for which the images suffice.
+	 */
 	ENGINE_DUMPED,
 	/*
 	 * Destination: @data is the guest's blob. Images are still arriving; call engine_restore()
@@ -53,7 +56,10 @@ enum engine_event_kind {
 	 * which is a child of the caller once engine_free() has returned.
 	 */
 	ENGINE_RESTORED,
-	/* Source: the decision has been carried out. */
+	/*
+	 * Source: the decision has been carried out. After a commit, @data has a struct
+	 * pending_signal for each signal that the job has got since ENGINE_DUMPED.
+	 */
 	ENGINE_FINISHED,
 	/*
 	 * The worker has failed and exited; @text says why. @refused is set if the job had not been

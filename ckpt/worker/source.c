@@ -12,6 +12,8 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -22,6 +24,7 @@
 #include "ckpt/criu/saved_rights.h"
 #include "ckpt/files/dev_shm.h"
 #include "ckpt/files/open_files.h"
+#include "ckpt/process/inject.h"
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/inner_connections.h"
@@ -30,6 +33,7 @@
 #include "ckpt/state/late_signals.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/extra_state.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
@@ -302,8 +306,49 @@ static int source_fail(struct source *s, bool refused)
 	return worker_tell_failed(s->w, &s->err, refused);
 }
 
+static int has_pending_signal(void *unused, pid_t pid, pid_t tid)
+{
+	const struct pending_masks pending = pending_signals_of(tid);
+
+	return pending.of_thread || pending.of_process;
+}
+
+static bool was_killed(pid_t pid)
+{
+	struct proc_stat st;
+
+	return pending_signals_of(pid).of_process & SIGNAL_BIT(SIGKILL) ||
+	       proc_stat(pid, &st) < 0 || st.state == 'Z' || st.state == 'X';
+}
+
+/*
+ * Finds the signals that the job has got since the vote. A copy that has lost its init was killed
+ * as a whole, as by a node that shuts down, so the saved job goes on.
+ */
+static void collect_signals(struct source *s, struct pending_signals *l)
+{
+	/* Only their tracer can read the threads' queues. criu must not undo its dump. */
+	if (tasks_each_thread(s->cmd->cgroup, has_pending_signal, NULL) > 0) {
+		if (criu_pid(s->criu) > 0)
+			(void)kill(criu_pid(s->criu), SIGKILL);
+		s->criu = criu_free(s->criu, WORKER_FREEZE_MS);
+		s->criu_exited = true;
+	}
+	for (int i = 0; i < s->process_count; i++) {
+		const struct voted_process *p = &s->voted[i];
+
+		if (!s->criu && p->pid != s->cmd->init)
+			(void)late_signals_collect(l, s->images_fd, p->pid);
+		if (was_killed(p->pid))
+			(void)ARRAY_APPEND(l->list, l->capacity, l->count,
+					   (struct pending_signal){p->inner, SIGKILL, SI_USER, 0});
+	}
+	l->count = was_killed(s->cmd->init) ? 0 : MIN(l->count, PENDING_SIGNALS_MAX);
+}
+
 static int source_commit(struct source *s)
 {
+	_cleanup_(pending_signals_done) struct pending_signals late = {0};
 	struct criu_event ev;
 	int r;
 
@@ -311,6 +356,8 @@ static int source_commit(struct source *s)
 	s->lock_offers.connection = fd_close(s->lock_offers.connection);
 	if (s->has_sockets)
 		named_sockets_remove_aside(s->cmd->init, s->cmd->cgroup);
+	collect_signals(s, &late);
+	(void)cgroup_kill(s->cmd->cgroup, 0); /* at once, because any further signal is lost */
 	if (!s->criu_exited && criu_answer(s->criu, true) == 0)
 		while (criu_wait(s->criu, &ev, CRIU_END_MS) > 0 && ev.kind != CRIU_DONE)
 			criu_answer(s->criu, true);
@@ -321,7 +368,8 @@ static int source_commit(struct source *s)
 		err_sys(&s->err, r, "Cannot kill the job's old copy after the move");
 		return worker_tell_failed(s->w, &s->err, false);
 	}
-	return worker_tell(s->w, ENGINE_FINISHED, 0, 0);
+	return worker_tell_data(s->w, ENGINE_FINISHED, 0, late.list,
+				late.count * sizeof(*late.list));
 }
 
 static int source_abort(struct source *s)
@@ -354,7 +402,7 @@ static int on_guest(struct source *s)
 		d = msg_unpack(&worker__decide__descriptor, f.body, f.len);
 	if (!d)
 		return -EPROTO;
-	if (d->commit && s->phase != SOURCE_AWAITS_DECISION)
+	if (d->commit && (s->phase != SOURCE_AWAITS_DECISION || !s->voted))
 		return -EPROTO;
 	r = d->commit ? source_commit(s) : source_abort(s);
 	return r < 0 ? r : 1;
@@ -372,17 +420,37 @@ static int check_unchanged(struct source *s)
 	return r < 0 ? r : late_signals_check(s->cmd->cgroup, s->images_fd, s->begun_ms, &s->err);
 }
 
+static int note_voted(struct source *s)
+{
+	_cleanup_free_ pid_t *list = NULL;
+	int r = tasks_list(s->cmd->cgroup, &list) == s->process_count ? 0 : -ESRCH;
+
+	s->voted = calloc((size_t)s->process_count, sizeof(*s->voted));
+	if (!s->voted)
+		r = -ENOMEM;
+	for (int i = 0; r == 0 && i < s->process_count; i++) {
+		s->voted[i].pid = list[i];
+		r = proc_ns_pid(list[i], &s->voted[i].inner);
+	}
+	return r < 0 ? err_sys(&s->err, r, "cannot list the job's processes") : 0;
+}
+
 static int on_net(struct source *s)
 {
+	uint64_t digest;
 	int r = source_on_net(s);
 
 	if (r <= 0)
 		return r;
+	digest = s->cmd->parks ? pending_signals_digest(s->cmd->cgroup) : 0;
 	r = !s->cmd->checkpoint || s->cmd->parks ? check_unchanged(s) : 0;
+	if (r == 0 && !s->cmd->checkpoint)
+		r = note_voted(s);
 	if (r < 0)
 		return r;
-	return worker_tell(s->w, ENGINE_DUMPED,
-			   copier_bytes(s->copier) + xfer_sender_bytes(s->sender), 0);
+	return worker_tell_data(s->w, ENGINE_DUMPED,
+				copier_bytes(s->copier) + xfer_sender_bytes(s->sender), &digest,
+				sizeof(digest));
 }
 
 /* True while the worker must poll the images: no event says that criu has written pages. */
@@ -537,6 +605,7 @@ static void source_done(struct source *s)
 	stream_free(s->net);
 	copier_free(s->copier);
 	saved_rights_free(s->rights);
+	free(s->voted);
 	fd_close(s->images_fd);
 	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);

@@ -36,6 +36,9 @@ struct source {
 	bool has_sockets;    /* if the frozen job has none, no step searches for them again */
 	struct saved_rights *rights; /* set once criu holds the job */
 	int process_count;           /* likewise */
+	struct voted_process {
+		pid_t pid, inner;
+	} *voted; /* the processes at the vote of a move; @process_count of them */
 	struct lock_offers lock_offers;
 	Worker__FileNumbers *numbers; /* set before criu starts */
 	int images_fd;

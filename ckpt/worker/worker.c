@@ -97,14 +97,22 @@ int worker_warn(struct worker *w, const char *text)
 	return send_event(w, &ev, -1);
 }
 
-int worker_tell_file(struct worker *w, const uint8_t *packed, size_t len)
+int worker_tell_data(struct worker *w, enum engine_event_kind kind, uint64_t bytes,
+		     const void *data, size_t len)
 {
 	Worker__Event ev = WORKER__EVENT__INIT;
 
-	ev.has_kind = ev.has_data = true;
-	ev.kind = ENGINE_PROGRESS;
-	ev.data = (ProtobufCBinaryData){len, (uint8_t *)packed};
+	ev.has_kind = ev.has_bytes = true;
+	ev.kind = kind;
+	ev.bytes = bytes;
+	ev.has_data = len > 0;
+	ev.data = (ProtobufCBinaryData){len, (uint8_t *)data};
 	return send_event(w, &ev, -1);
+}
+
+int worker_tell_file(struct worker *w, const uint8_t *packed, size_t len)
+{
+	return worker_tell_data(w, ENGINE_PROGRESS, 0, packed, len);
 }
 
 int worker_note_criu_cpu(struct worker *w, uint64_t used_usec, uint64_t bytes)

@@ -49,6 +49,8 @@ int worker_note_criu_cpu(struct worker *w, uint64_t used_usec, uint64_t bytes);
 
 /* The worker_tell*() functions send an event to the guest and flush the channel. */
 int worker_tell(struct worker *w, enum engine_event_kind kind, uint64_t bytes, pid_t pid);
+int worker_tell_data(struct worker *w, enum engine_event_kind kind, uint64_t bytes,
+		     const void *data, size_t len);
 /* Reports progress of the rounds: @bytes are sent in all, and about @left remain in this round. */
 int worker_tell_round(struct worker *w, uint64_t bytes, uint64_t left, uint32_t round);
 int worker_tell_copied(struct worker *w, uint64_t bytes, const struct err *warning);

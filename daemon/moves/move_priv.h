@@ -179,6 +179,8 @@ int moves_on_ref(struct mosixd *d, uint32_t from, uint16_t type, Mosix__MoveRef 
 int moves_on_failed(struct mosixd *d, uint32_t from, Mosix__MoveFailed *m);
 int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m);
 int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m);
+int moves_on_signals(struct mosixd *d, uint32_t from, Mosix__MoveSignals *m);
+int moves_on_signals_order(struct mosixd *d, uint32_t from, Mosix__MoveSignals *m);
 
 /* timing.c */
 struct move_steps_reply {

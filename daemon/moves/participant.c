@@ -333,6 +333,10 @@ int participant_on_guest_frame(struct copy *c, const struct chan_frame *f, const
 	struct handover_event ev = {.kind = HANDOVER_GUEST};
 	struct move *mv = move_of(c);
 
+	if (f->type == MOSIX__MSG_TYPE__MSG_MOVE_SIGNALS && get_u64_field(m, 2) == c->key.job) {
+		(void)node_send_raw(c->d, jobid_home(c->key.job), f->type, f->body, f->len);
+		return 0;
+	}
 	if (!gm)
 		return -EPROTO;
 	/* Ignore a late message about a move that is over. */

@@ -14,6 +14,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
+#include "daemon/home/jobs.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
 
@@ -80,6 +81,17 @@ int moves_on_decision(struct mosixd *d, uint32_t from, Mosix__MoveDecision *m)
 	participant_repeat_decision(mv, m->commit);
 	ev.commit = m->commit;
 	move_step(mv, &ev);
+	return 0;
+}
+
+int moves_on_signals_order(struct mosixd *d, uint32_t from, Mosix__MoveSignals *m)
+{
+	struct copy *c = copies_find(d, m->job, m->signals.len ? m->gen : m->gen - 1);
+
+	if (jobid_home(m->job) != from)
+		return -EPROTO;
+	if (c)
+		(void)copy_send(c, MOSIX__MSG_TYPE__MSG_MOVE_SIGNALS_ORDER, &m->base);
 	return 0;
 }
 
@@ -214,5 +226,28 @@ int moves_on_progress(struct mosixd *d, uint32_t from, Mosix__MoveProgress *m)
 	ev.ref = mv->machine.ref;
 	ev.has_locks = m->has_locks;
 	move_step(mv, &ev);
+	return 0;
+}
+
+/* Relays the source's signals and the destination's answer. Answers for a copy that is gone. */
+int moves_on_signals(struct mosixd *d, uint32_t from, Mosix__MoveSignals *m)
+{
+	const struct move *mv = move_find(d, HANDOVER_ARBITER, d->config.self, m->move);
+	const struct job *j = mv && mv->machine.ref.job == m->job ? mv->job : NULL;
+	uint32_t to = from;
+
+	if (jobid_home(m->job) != d->config.self)
+		return -EPROTO;
+	if (!m->signals.len) {
+		if (!j || from != mv->machine.destination)
+			return 0;
+		to = mv->machine.source;
+	} else if (j && from == mv->machine.source && !job_has_ended(j) &&
+		   j->copy.move == m->move && j->copy.gen == m->gen) {
+		to = mv->machine.destination;
+	} else {
+		m->has_signals = false;
+	}
+	(void)node_send(d, to, MOSIX__MSG_TYPE__MSG_MOVE_SIGNALS_ORDER, &m->base);
 	return 0;
 }

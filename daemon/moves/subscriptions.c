@@ -36,6 +36,8 @@ MESSAGE_HANDLER(moves_on_begin)
 MESSAGE_HANDLER(moves_on_failed)
 MESSAGE_HANDLER(moves_on_decision)
 MESSAGE_HANDLER(moves_on_progress)
+MESSAGE_HANDLER(moves_on_signals)
+MESSAGE_HANDLER(moves_on_signals_order)
 
 static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_MOVE_REQUEST, call_moves_on_request},
@@ -50,6 +52,8 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_MOVE_FINISHED, on_finished},
 	{MOSIX__MSG_TYPE__MSG_MOVE_QUERY, on_query},
 	{MOSIX__MSG_TYPE__MSG_MOVE_PROGRESS, call_moves_on_progress},
+	{MOSIX__MSG_TYPE__MSG_MOVE_SIGNALS, call_moves_on_signals},
+	{MOSIX__MSG_TYPE__MSG_MOVE_SIGNALS_ORDER, call_moves_on_signals_order},
 	{0},
 };
 

@@ -123,6 +123,11 @@ static void on_decision(struct guest *g, void *m)
 		guest_step(g, (struct guest_event){.kind = kind, .move = d->move, .gen = d->gen});
 }
 
+static void on_passed_signals(struct guest *g, void *m)
+{
+	guest_take_passed_signals(g, m);
+}
+
 static void on_save(struct guest *g, void *m)
 {
 	guest_save_order(g, m);
@@ -201,6 +206,8 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_MOVE_PREPARE, &mosix__move_prepare__descriptor, on_prepare},
 	{MOSIX__MSG_TYPE__MSG_MOVE_BEGIN, &mosix__move_begin__descriptor, on_begin},
 	{MOSIX__MSG_TYPE__MSG_MOVE_DECISION, &mosix__move_decision__descriptor, on_decision},
+	{MOSIX__MSG_TYPE__MSG_MOVE_SIGNALS_ORDER, &mosix__move_signals__descriptor,
+	 on_passed_signals},
 	{MOSIX__MSG_TYPE__MSG_MOVE_BULK, &mosix__move_ref__descriptor, on_bulk},
 	{MOSIX__MSG_TYPE__MSG_CHECKPOINT_REQUEST, &mosix__checkpoint_request__descriptor, on_save},
 	{MOSIX__MSG_TYPE__MSG_LEASE_GRANT, &mosix__lease__descriptor, on_lease},

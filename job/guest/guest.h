@@ -147,4 +147,7 @@ store_ended_fn guest_save_stored;
 void guest_destination_prepare(struct guest *g, Mosix__MovePrepare *m);        /* takes m->spec */
 void guest_destination_bulk(struct guest *g, const Mosix__MoveRef *m, int fd); /* takes fd */
 
+/* move/passed_signals.c */
+void guest_take_passed_signals(struct guest *g, const Mosix__MoveSignals *m);
+
 #endif

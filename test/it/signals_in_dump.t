@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that a move, a checkpoint and parking neither lose nor make up a signal, a stop or an EINTR. The signals go
 # straight to the process, so that no guest holds them back.
-# wide: stopped jobs with pending signals, and signals that arrive during a dump
+# wide: stopped jobs with pending signals, and signals that arrive during a dump or after it
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -47,15 +47,16 @@ continues_with() { # WORDS
 
 move() { lab sh n1 mosixctl migrate "$job" n2; }
 save() { lab sh -u "$job_user" n1 mosixctl checkpoint "$job" work/waiter/saved; }
+is_restored() { [[ $(job_field waiter state) =~ ^(running|stopped)$ ]] && process true; }
 park() {
-	lab sh n1 mosixctl park "$job" && lab sh n1 mosixctl continue "$job" && wait_for 20 process true
+	lab sh n1 mosixctl park "$job" && lab sh n1 mosixctl continue "$job" && wait_for 20 is_restored
 }
 restore() {
 	save
 	lab sh n1 mosixctl kill -KILL "$job"
 	wait_for 10 job_ended waiter
 	lab sh -u "$job_user" n1 sh -c 'cd work/waiter; mosix-run --restore saved >>out 2>>err </dev/null' &
-	wait_for 20 is_stopped
+	wait_for 20 is_restored
 	job=$(job_id waiter)
 }
 
@@ -117,8 +118,8 @@ try "a signal after that checkpoint ends poll()" poll_ends
 
 # during NODE POINT ACTION SIGNAL...: sends the signals while the action waits at the point. The action may be refused.
 during() {
-	local file=/run/mosix-fail/${2/\//.}
-	test_number "$2" pause "$1"
+	local file=/run/mosix-fail/${2//\//.}
+	test_number "${2//\//.}" pause "$1"
 	"$3" >"$test_tmp/said" 2>&1 &
 	wait_for 20 lab sh "$1" test -e "$file.reached"
 	lab sh n1 bash -ec "$find_process"'; for signal; do kill -"$signal" "$pid"; done' bash "${@:4}"
@@ -150,6 +151,47 @@ for point in ckpt/seized ckpt/frozen-again $(in_campaign ckpt/threads-held ckpt/
 done
 try "a signal that misses the images of a move arrives once" arrives n1 ckpt/confirmed move USR1
 try "so does one that misses those of parking" arrives n1 ckpt/confirmed park USR1
+try "and one that comes just before the parked job is killed" arrives n1 source/parked park USR1
+
+# The source has voted when home's mosixd gets to this point.
+after_vote() { during n1 daemon/move/dumped move "$@"; }
+has_moved() { assert_eq "$(job_field waiter node)" 2; }
+move_is_over() { fails lab sh n1 sh -c 'find /sys/fs/cgroup -path "*/jobs/*$0.*" | grep .' "$job"; }
+
+# The first SIGRTMIN is in the images.
+follows_the_job() {
+	start USR1 RTMIN
+	stop
+	send RTMIN
+	after_vote USR1 RTMIN RTMIN
+	has_moved
+	wait_for 10 move_is_over
+	continues_with 'RT RT RT USR1 woken'
+}
+try "signals after the source's vote follow the job, once each" follows_the_job
+try "SIGCONT after the vote continues the job" is_continued n1 daemon/move/dumped move
+try "SIGSTOP after the vote stops it" is_stopped_by n1 daemon/move/dumped move
+
+ends_after_vote() { # SIGNAL
+	start USR1
+	after_vote "$1"
+	wait_for 10 job_ended waiter
+	assert_eq "$(lab sh n1 cat "$job_base/work/waiter/rc")" $((128 + $(kill -l "$1")))
+}
+for signal in TERM KILL; do
+	try "SIG$signal after the vote ends it" ends_after_vote $signal
+done
+
+answer_is_lost() {
+	start RTMIN
+	test_number destination/signalled error n2
+	after_vote RTMIN
+	wait_for 10 has_said 'RT woken'
+	lab sh n2 rm /run/mosix-fail/destination.signalled
+	wait_for 10 move_is_over
+	has_said 'RT woken'
+}
+try "such a signal arrives once, although the source has to repeat it" answer_is_lost
 
 pause_fails() {
 	start USR1

@@ -183,6 +183,8 @@ static void handle_worker_event(struct guest *g, const struct engine_event *ev)
 		ev_timer_stop(event_loop, &move.pulse);
 	if (ev->kind == ENGINE_DIED || ev->kind == ENGINE_FAILED)
 		later_writes_release(g);
+	if (ev->kind == ENGINE_FINISHED && ev->data_len)
+		passed_signals_keep(g, ev);
 	if (ev->kind == ENGINE_PROGRESS && ev->text[0])
 		later_writes_warn(g, ev->text);
 	else if (ev->kind == ENGINE_PROGRESS && ev->data_len)

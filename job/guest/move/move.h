@@ -54,6 +54,12 @@ void destination_forget(void);
 /* Returns how long ago the source froze the job. */
 int64_t source_frozen_usec(void);
 
+/* passed_signals.c */
+/* Takes the signals of ENGINE_FINISHED. */
+void passed_signals_keep(struct guest *g, const struct engine_event *ev);
+/* Calls @done when the new copy has got them, or at once if there are none. */
+void passed_signals_send(struct guest *g, void (*done)(struct guest *g));
+
 /* checkpoint.c */
 void checkpoint_report_progress(struct guest *g, uint64_t bytes);
 void checkpoint_report_step(struct guest *g, Mosix__FamilyStep step, Mosix__SavedFamily *family);

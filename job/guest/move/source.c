@@ -14,6 +14,7 @@
 
 #include "ckpt/engine/write_watch.h"
 #include "ckpt/locks/lock_outcome.h"
+#include "ckpt/process/pending_signals.h"
 #include "ckpt/state/lost_restrictions.h"
 #include "ckpt/state/own_terminals.h"
 #include "common/cleanup.h"
@@ -337,6 +338,24 @@ static void vote_if_safe(struct guest *g)
 		GUEST_STEP(g, DUMPED);
 }
 
+static void park_if_unchanged(struct guest *g, const struct engine_event *ev)
+{
+	const uint64_t bytes = MIN(ev->bytes, park_check_memory_max(&g->copy));
+	uint64_t digest;
+
+	FAIL_POINT("source/parked");
+	digest = pending_signals_digest(g->copy.cgroup);
+	if (ev->data_len != sizeof(digest) || memcmp(ev->data, &digest, sizeof(digest)) != 0) {
+		GUEST_STEP(g, FAILED, .text = "the job got signals while it was saved: try again");
+		return;
+	}
+	(void)cgroup_kill(g->copy.cgroup, 0); /* at once, because any further signal is lost */
+	g->copy.parking->memory = MAX(g->copy.parking->memory, bytes);
+	g->copy.parking->has_size = true;
+	g->copy.parking->size = bytes;
+	GUEST_STEP(g, PARKED);
+}
+
 static void on_worker_event(struct guest *g, const struct engine_event *ev)
 {
 	struct err e;
@@ -355,12 +374,7 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 	} else if (ev->kind == ENGINE_NETWORK) {
 		mute_network(g);
 	} else if (ev->kind == ENGINE_DUMPED && g->copy.parking) {
-		const uint64_t bytes = MIN(ev->bytes, park_check_memory_max(&g->copy));
-
-		g->copy.parking->memory = MAX(g->copy.parking->memory, bytes);
-		g->copy.parking->has_size = true;
-		g->copy.parking->size = bytes;
-		GUEST_STEP(g, PARKED);
+		park_if_unchanged(g, ev);
 	} else if (ev->kind == ENGINE_DUMPED) {
 		move_report_phase(g, "sent", ev->bytes);
 		family_steps_reach(g, vote_if_safe);
@@ -896,12 +910,18 @@ static void tell_worker(struct guest *g, const struct guest_event *ev)
 		GUEST_STEP(g, FAILED, .text = "cannot tell the migration worker the decision");
 }
 
-static void kill_copy(struct guest *g, const struct guest_event *ev)
+static void end_copy(struct guest *g)
 {
 	if (guest_kill_all(g))
 		GUEST_STEP(g, KILLED);
 	else
 		GUEST_STEP(g, SURVIVED);
+}
+
+/* If there are signals to pass on, the worker has killed the processes already. */
+static void kill_copy(struct guest *g, const struct guest_event *ev)
+{
+	passed_signals_send(g, end_copy);
 }
 
 /* -------------------------------------------------------------------------- the job stays */
