@@ -29,6 +29,7 @@ dep_ckpt_gen = declare_dependency(
 
 lib_ckpt = static_library('ckpt',
   'process/own_settings.c',
+  'process/child_reports.c',
   'process/cpu_features.c',
   'process/elf_symbol.c',
   'process/file_reader.c',

@@ -144,6 +144,7 @@ static Worker__StatView stat_view_to_message(const struct stat_view *v)
 
 int engine_dump(struct engine *en, const struct engine_dump *d)
 {
+	const struct child_reports *reports = &d->settings.reports;
 	_cleanup_free_ Worker__Wait **waits = NULL;
 	Worker__Mount mounts[ENGINE_MOUNTS_MAX], *list[ENGINE_MOUNTS_MAX];
 	Worker__StatView view = stat_view_to_message(&d->view);
@@ -164,6 +165,8 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.has_own_settings = d->settings.count > 0;
 	m.own_settings =
 		as_binary_data(d->settings.list, d->settings.count * sizeof(*d->settings.list));
+	m.has_child_reports = reports->count > 0;
+	m.child_reports = as_binary_data(reports->list, reports->count * sizeof(*reports->list));
 	m.has_renumber_files = m.renumber_files = d->renumber_files;
 	m.has_keeps_numbers = m.keeps_numbers = d->keeps_numbers;
 	m.stat_view = &view;

@@ -184,15 +184,6 @@ static void check_job_control(struct look *l, pid_t pid)
 		look_report_process(l, RESOURCE_JOB_CONTROL, pid, NULL);
 }
 
-/* A restore stops the process anew, which sends SIGCHLD and wakes waitpid(). */
-static void check_stopped_child(struct look *l, pid_t pid)
-{
-	struct proc_stat st;
-
-	if (proc_stat(pid, &st) == 0 && st.state == 'T' && st.parent != l->job->init)
-		look_report_process(l, RESOURCE_STOPPED_CHILD, pid, NULL);
-}
-
 /* criu saves such a process, but then finds no number for the descriptor of its terminal. */
 static void check_bare_leader(struct look *l, struct job_process *p)
 {
@@ -214,8 +205,6 @@ int processes_check(struct look *l, struct job_process *p)
 		check_bare_leader(l, p);
 	if (look_wants(l, RESOURCE_JOB_CONTROL))
 		check_job_control(l, pid);
-	if (look_wants(l, RESOURCE_STOPPED_CHILD))
-		check_stopped_child(l, pid);
 	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && may_become_deputy(pid))
 		look_report_process(l, RESOURCE_WATCHED_START, pid, NULL);
 	return look_wants_any(l, RESOURCE_TRACER, RESOURCE_SLOW_VFORK) ? check_status(l, pid) : 0;

@@ -63,9 +63,6 @@ static const struct {
 	/* processes */
 	[RESOURCE_JOB_CONTROL] = {FOR(DISCOURAGES, DISCOURAGES, DISCOURAGES, 0),
 		"{process} " MOVABLE_JOB_CONTROL ", so balancing leaves the job where it is."},
-	[RESOURCE_STOPPED_CHILD] = {FOR(DISCOURAGES, 0, 0, 0),
-		"{process} is stopped, and a move would tell its parent so again, so balancing "
-		"leaves the job where it is."},
 	[RESOURCE_BARE_LEADER] = {ALWAYS(REFUSES),
 		"{process} controls a terminal but has no open descriptor: this cannot move, let it "
 		"open /dev/null."},

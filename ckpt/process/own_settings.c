@@ -55,6 +55,7 @@ void own_settings_done(struct own_settings *s)
 {
 	free(s->amx_holders);
 	free(s->list);
+	free(s->reports.list);
 	*s = (struct own_settings){0};
 }
 
@@ -179,7 +180,7 @@ static int ask_processes(void *arg)
 	struct search *s = arg;
 	_cleanup_free_ pid_t *pids = NULL;
 	const int count = tasks_list(s->cgroup, &pids);
-	int r = count < 0 ? count : 0;
+	int r = count < 0 ? count : child_reports_find(&s->found->reports, s->cgroup);
 
 	for (int i = 0; r == 0 && i < count; i++) {
 		if (pids[i] == s->init)

@@ -12,6 +12,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ckpt/process/child_reports.h"
+
 /* Checkpoints store these as they are. */
 struct own_setting {
 	int32_t tid;    /* in the job */
@@ -25,6 +27,7 @@ struct own_settings {
 	size_t amx_count;
 	struct own_setting *list;
 	size_t count, capacity;
+	struct child_reports reports; /* found in the same visit */
 };
 
 void own_settings_done(struct own_settings *s);

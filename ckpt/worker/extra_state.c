@@ -3,6 +3,7 @@
 #include "ckpt/worker/extra_state.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include "ckpt/files/symlinks.h"
 #include "ckpt/locks/remote_locks.h"
 #include "ckpt/memory/wiped_areas.h"
+#include "ckpt/process/child_reports.h"
 #include "ckpt/process/cpu_features.h"
 #include "ckpt/process/interrupted_calls.h"
 #include "ckpt/process/own_settings.h"
@@ -20,6 +22,7 @@
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/amx.h"
 #include "ckpt/state/call_dispatch.h"
+#include "ckpt/state/late_signals.h"
 #include "ckpt/state/own_terminals.h"
 #include "ckpt/state/register_areas.h"
 #include "ckpt/state/saved_registers.h"
@@ -176,6 +179,28 @@ static int restore_own_settings(struct destination *d)
 {
 	return d->extra->own_settings.len ? tasks_each_thread(d->w->cgroup, restore_settings_of, d)
 					  : 0;
+}
+
+static int save_child_reports(const struct saving *v)
+{
+	v->extra->has_child_reports = v->s->cmd->has_child_reports;
+	v->extra->child_reports = v->s->cmd->child_reports;
+	v->s->cmd->child_reports = (ProtobufCBinaryData){0};
+	return 0;
+}
+
+static int had_sigchld(void *destination, pid_t pid)
+{
+	const struct destination *d = destination;
+
+	return late_signals_is_saved(d->images_fd, pid, SIGCHLD);
+}
+
+static int restore_child_reports(struct destination *d)
+{
+	const ProtobufCBinaryData *all = &d->extra->child_reports;
+
+	return child_reports_restore(all->data, all->len, d->w->cgroup, had_sigchld, d);
 }
 
 static int check_call_dispatch(struct source *s)
@@ -409,6 +434,10 @@ static const struct row {
 	 .stage = EXTRA_INJECTED,
 	 .failure = "this node does not permit the job to use AMX"},
 	{.save = save_own_settings, .restore = restore_own_settings, .stage = EXTRA_INJECTED},
+	{.save = save_child_reports,
+	 .restore = restore_child_reports,
+	 .stage = EXTRA_INJECTED,
+	 .failure = "cannot restore what the job's processes know of their children's stops"},
 	{.check = check_call_dispatch},
 	/* This ends its stage, because the job could use the areas to divert injected calls. */
 	{.restore = register_rseq_areas,

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Checks that a move, a checkpoint and parking neither lose nor make up a signal, a stop or an EINTR. The signals go
 # straight to the process, so that no guest holds them back.
-# wide: stopped jobs with pending signals, and signals that arrive during a dump or after it
+# wide: stopped jobs with pending signals, what their parents learn, and signals that arrive during a dump or after it
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -12,6 +12,7 @@ needs_fail_points
 prepare() {
 	job_dir program
 	lab push n1 "$test_dir/../payload/waiter.c" "$job_base/work/program/waiter.c"
+	lab push n1 "$test_dir/../payload/asked_parent.py" "$job_base/work/program/asked_parent.py"
 	lab sh -u "$job_user" n1 gcc -D_GNU_SOURCE -pthread -o work/program/waiter work/program/waiter.c
 }
 try_or_end "the program is built" prepare
@@ -87,15 +88,121 @@ for signal in TSTP TTIN; do
 	try "a job that SIG$signal has stopped moves, and SIGTERM ends it only when it continues" stays_until_continued $signal
 done
 
-stopped_child_stays() {
-	start USR1
-	stop
-	assert_match "$(lab sh n1 mosixctl explain "$job")" 'is stopped, .* so balancing leaves the job'
-	send CONT
-	wait_for 10 is_waiting
-	assert_eq "$(lab sh n1 mosixctl explain "$job" | grep -c 'balancing leaves')" 0
+find_parent='parent=$(ps -o ppid= "$pid" | xargs)'
+parent_is_in() { process "$find_parent"'; grep -q "^$1 " "/proc/$parent/syscall"' "$1"; } # CALL
+parent_waits() { parent_is_in 128; }
+parent_has_sigchld() { process "$find_parent"'; grep -q "^ShdPnd:.*10000$" "/proc/$parent/status"'; }
+start_below_parent() {
+	launcher='python3 ../program/asked_parent.py' start CONT
+	wait_for 10 parent_waits
 }
-try "balancing leaves a job that has a stopped child" stopped_child_stays
+# parent_finds NEWS [USR2]: see asked_parent.py
+parent_finds() {
+	local news=$job_base/work/waiter/news
+	lab sh n1 rm -f "$news"
+	process "$find_parent"'; kill -"$1" "$parent"' "${2:-USR1}"
+	wait_for 10 lab sh n1 test -s "$news"
+	assert_eq "$(lab sh n1 cat "$news")" "$1"
+	wait_for 10 parent_waits
+}
+# takes nothing|signal|both SIGNAL: the parent takes so much of the news that SIGNAL has caused
+takes() {
+	wait_for 10 parent_has_sigchld
+	case $1 in
+	signal) parent_finds SIGCHLD USR2 ;;
+	both) parent_finds "SIGCHLD, report of SIG$2" ;;
+	esac
+}
+finds_the_rest() { # as for takes
+	case $1 in
+	nothing) parent_finds "SIGCHLD, report of SIG$2" ;;
+	signal) parent_finds "report of SIG$2" ;;
+	both) parent_finds nothing ;;
+	esac
+}
+
+hears_of_stop() { # ACTION TAKEN SIGNAL
+	start_below_parent
+	stop "$3"
+	takes "$2" "$3"
+	"$1"
+	finds_the_rest "$2" "$3"
+	continues_with 'CONT woken'
+	takes both CONT
+}
+hears_of_continuation() { # ACTION TAKEN
+	start_below_parent
+	stop
+	takes both STOP
+	continues_with 'CONT woken'
+	takes "$2" CONT
+	"$1"
+	finds_the_rest "$2" CONT
+	wait_for 10 has_said 'CONT woken'
+}
+for taken in nothing signal both; do
+	try "a parent that has taken $taken hears once of a stop: move" hears_of_stop move $taken STOP
+	try "a parent that has taken $taken hears once of a continuation: move" hears_of_continuation move $taken
+done
+try "a parent hears once of a stop by SIGTSTP" hears_of_stop move both TSTP
+for action in save restore park; do
+	try "a parent hears once of a stop: $action" hears_of_stop $action both STOP
+	try "a parent hears once of a continuation: $action" hears_of_continuation $action signal
+done
+
+# The parent blocks SIGCHLD, and prints a line for each report.
+with_32_bits() {
+	job_dir waiter
+	trap 'lab sh n1 mosixctl kill -KILL "$job"; wait_for 10 fails job_id waiter' EXIT
+	lab push n1 - "$job_base/work/waiter/waiter.c" <<-'C'
+		static int call(int nr, long a, long b, long c)
+		{
+			__asm__ volatile("int $0x80" : "+a"(nr) : "b"(a), "c"(b), "d"(c), "S"(8) : "memory");
+			return nr;
+		}
+		enum { FORK = 2, WRITE = 4, WAITPID = 7, PAUSE = 29, SIGPROCMASK = 175 };
+		void _start(void)
+		{
+			call(SIGPROCMASK, 0, (long)&(long long){1 << 16}, 0);
+			if (!call(FORK, 0, 0, 0))
+				for (;;)
+					call(PAUSE, 0, 0, 0);
+			while (call(WAITPID, -1, 0, 2 /* WUNTRACED */) > 0)
+				call(WRITE, 1, (long)"stop\n", 5);
+		}
+	C
+	lab sh -u "$job_user" n1 gcc -m32 -nostdlib -static -o work/waiter/waiter work/waiter/waiter.c
+	job_start waiter -n n1 --no-tether -- ./waiter
+	job=$(job_id waiter)
+	wait_for 10 parent_is_in 7
+	send STOP
+	wait_for 10 job_more_lines waiter 0
+	move
+	wait_for 10 parent_is_in 7
+	send CONT
+	lab sh n1 mosixctl migrate "$job" n1
+	send STOP
+	wait_for 10 job_more_lines waiter 1
+	assert_eq "$(job_lines waiter)" 2
+}
+try "a 32-bit parent hears once of each stop" with_32_bits
+
+keeps_blocked() { # SIGNAL
+	local pending
+	launcher="env --block-signal=$1" start USR1
+	stop
+	send USR1
+	continues_with 'USR1 woken'
+	send "$1"
+	pending=$(process 'grep ShdPnd "/proc/$pid/status"')
+	assert_match "$pending" '[28]0000$'
+	move
+	wait_for 10 has_said 'USR1 woken'
+	assert_eq "$(process 'grep ShdPnd "/proc/$pid/status"')" "$pending"
+}
+for signal in CONT TSTP; do
+	try "a process that has been continued keeps a blocked SIG$signal" keeps_blocked $signal
+done
 
 poll_goes_on() { # ACTION
 	start USR1
