@@ -26,6 +26,9 @@ terminals, signals, the exit status, connections within its home, and semaphores
 up to two seconds for the writes. Call *fsync*(2) before you notify others through any other socket, or through a
 file on another file system.
 
+*Output.* Away from home, a job's output arrives before its later changes to files. So does what it sends through
+connections within its home. A change waits for that up to one second, so that a full pipe cannot stop the job.
+
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
 1 MiB. Give that flag to *open*(2), not to *fcntl*(2).
 

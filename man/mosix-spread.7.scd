@@ -132,7 +132,6 @@ _/dev/shm_ only with *--roll-back*. It never resets System V semaphores or messa
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - On a node with other CPUs than home, _/proc/stat_ stands still, and _/sys_ shows no caches.
   *sched_getcpu*(3) and *nproc --all* include the CPUs of a larger node.
-- A child's output to a pipe may arrive after its later changes to files. It always arrives before its exit.
 - A child may miss a brief write to a file that it has mapped.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.

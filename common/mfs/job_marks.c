@@ -3,7 +3,9 @@
 #include "common/mfs/job_marks.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -17,6 +19,7 @@
 
 #define TOP "/run/mosix/job-marks"
 #define FRESH_SECONDS 3
+#define DIGITS ((size_t)16) /* of each of a mark's numbers */
 
 struct path {
 	char s[sizeof(TOP) + JOBID_TEXT_MAX + 12];
@@ -65,6 +68,29 @@ bool job_mark_take(uint64_t job, enum job_mark mark, struct err *ret)
 	if (ret)
 		err_set(ret, 0, "%s", text_make_safe(text));
 	return unlink(path.s) == 0 && time(NULL) - st.st_mtime <= FRESH_SECONDS;
+}
+
+void job_mark_set_numbers(uint64_t job, enum job_mark mark, const struct job_numbers *numbers)
+{
+	char text[JOB_NUMBERS_MAX * DIGITS + 1];
+
+	job_mark_clear(job, mark);
+	for (size_t i = 0; i < numbers->count; i++)
+		snprintf(text + i * DIGITS, DIGITS + 1, "%016" PRIx64, numbers->list[i]);
+	if (numbers->count)
+		job_mark_set(job, mark, text);
+}
+
+void job_mark_read_numbers(uint64_t job, enum job_mark mark, struct job_numbers *ret)
+{
+	char text[JOB_NUMBERS_MAX * DIGITS + 1];
+	const ssize_t len = readlink(path_of(job, mark).s, text, sizeof(text) - 1);
+
+	ret->count = len < 0 ? 0 : (size_t)len / DIGITS;
+	for (size_t i = ret->count; i-- > 0;) {
+		text[(i + 1) * DIGITS] = '\0';
+		ret->list[i] = strtoull(text + i * DIGITS, NULL, 16);
+	}
 }
 
 int job_mark_listen(uint64_t job, enum job_mark mark)

@@ -8,6 +8,7 @@
 #define MOSIX_COMMON_MFS_JOB_MARKS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -21,9 +22,18 @@ enum job_mark {
 	JOB_MARK_OWN_PIPES,    /* at a named pipe it meets nobody on its node, and so comes home */
 	JOB_MARK_UNSTARTED,    /* its guest has not got GuestStart yet */
 	JOB_MARK_HOME_NUMBERS, /* all its processes see the device numbers of home's disks */
-	JOB_MARK_OUTPUT,       /* the socket of job/guest/unlocks.h */
+	JOB_MARK_UNLOCKS,      /* a socket of job/guest/output_barrier.h */
 	JOB_MARK_HOME_LOST,    /* of HOME.0, for all jobs of that home: their grace is over */
+	JOB_MARK_CHANGES,      /* the other socket of job/guest/output_barrier.h */
+	JOB_MARK_OUTPUT_FILES, /* the inode numbers of the files that its deputy writes for it */
 	JOB_MARKS,
+};
+
+#define JOB_NUMBERS_MAX 40
+
+struct job_numbers {
+	size_t count;
+	uint64_t list[JOB_NUMBERS_MAX];
 };
 
 /* @text may be NULL. */
@@ -33,6 +43,9 @@ void job_mark_clear(uint64_t job, enum job_mark mark);
 /* Clears a mark. Returns true if it was set in the last seconds, and its text unless @ret is NULL.
  */
 bool job_mark_take(uint64_t job, enum job_mark mark, struct err *ret);
+/* A mark can hold numbers instead of a text. One that is not set holds none. */
+void job_mark_set_numbers(uint64_t job, enum job_mark mark, const struct job_numbers *numbers);
+void job_mark_read_numbers(uint64_t job, enum job_mark mark, struct job_numbers *ret);
 /* These return a non-blocking socket or a negative errno, and never wait. */
 int job_mark_listen(uint64_t job, enum job_mark mark);
 int job_mark_connect(uint64_t job, enum job_mark mark);

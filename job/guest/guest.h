@@ -38,9 +38,9 @@
 #include "job/guest/move/store_process.h"
 #include "job/guest/network/network.h"
 #include "job/guest/network/socket_names.h"
+#include "job/guest/output_barrier.h"
 #include "job/guest/streams.h"
 #include "job/guest/tether/tether.h"
-#include "job/guest/unlocks.h"
 #include "job/guest/user_names.h"
 
 struct guest {
@@ -66,7 +66,7 @@ struct guest {
 	struct tether *tether;
 	struct travel *travel;
 	struct relayed_files *relayed;
-	struct unlocks *unlocks;
+	struct output_barrier *barrier;
 	struct user_names *names;
 };
 

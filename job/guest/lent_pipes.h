@@ -2,8 +2,8 @@
 /*
  * At home a job gets the deputy's own pipe in place of each stream that would not be exact:
  *
- * - Each output, because the job unlocks in the kernel there, and nothing could keep its relayed
- *   output ahead of that (unlocks.h).
+ * - Each output, because the job changes files in the kernel there, and nothing could keep its
+ *   relayed output ahead of that (output_barrier.h).
  * - A child's input that it shares with other readers (tether/shared_input.h), when it comes home.
  *
  * The stream stays idle, and takes the pipe's name, so a move or checkpoint carries it as usual. It

@@ -277,7 +277,7 @@ int guest_build_container(struct guest *g, struct err *e)
 	if (r >= 0)
 		r = family_socket_listen(g->family_socket, e);
 	if (r >= 0)
-		r = unlocks_listen(g->unlocks, e);
+		r = output_barrier_listen(g->barrier, e);
 	if (r >= 0 && g->copy.spec->split)
 		r = borrowed_make_dir(&g->copy, g->copy.spec->pid, e);
 	return r;
@@ -896,7 +896,7 @@ static int kill_and_reap(struct guest *g)
 	if (relayed_files_exist(g->relayed))
 		(void)cgroup_kill(g->copy.cgroup, 0);
 	relayed_files_end(g->relayed);
-	unlocks_end(g->unlocks);
+	output_barrier_end(g->barrier);
 	do {
 		const int r = cgroup_kill(g->copy.cgroup, REAP_MS);
 		const bool empty = r == 0 || r == -ENOENT;

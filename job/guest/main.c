@@ -59,7 +59,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	guest_job_before_wait(g);
 	streams_take_messages(g->streams);
 	relayed_files_before_wait(g->relayed);
-	unlocks_before_wait(g->unlocks, guest_source_is_freezing());
+	output_barrier_before_wait(g->barrier, guest_source_is_freezing());
 	streams_before_wait(g->streams);
 	carried_watch(g->carried);
 	family_socket_before_wait(g->family_socket);
@@ -202,7 +202,7 @@ static bool create_modules(struct guest *g)
 	g->travel = travel_new(&g->copy, g->carried, streams_lane(g->streams));
 	g->tether = tether_new(&g->copy, g->daemon, g->streams, g->carried);
 	g->relayed = relayed_files_new(c, g->streams);
-	g->unlocks = unlocks_new(c, g->daemon, g->streams, g->carried);
+	g->barrier = output_barrier_new(c, g->daemon, g->streams, g->carried);
 	g->kill_orders = kill_orders_new(c, g->daemon);
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);
 	g->store = store_process_new(c, mount_watch_home(g->mounts).ns, guest_save_stored, g);
@@ -210,7 +210,7 @@ static bool create_modules(struct guest *g)
 	g->family_socket = family_socket_new(c, g->daemon);
 	return g->explain && g->lease && g->network && g->probes && g->socket_names && g->stats &&
 	       g->store && g->names && g->tether && g->kill_orders && g->family_socket &&
-	       g->relayed && g->unlocks && g->carried && g->travel;
+	       g->relayed && g->barrier && g->carried && g->travel;
 }
 
 static int setup_guest(struct guest *g, struct err *e)

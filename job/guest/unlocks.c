@@ -1,39 +1,127 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Queues the connections of mosix-mfs, each with the output that it waits for; see unlocks.h. */
-#include "job/guest/unlocks.h"
-
+/* Queues the connections of mosix-mfs, each with the output that it waits for; see the header. */
+#include <errno.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utlist.h>
 
+#include "common/array.h"
+#include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/mfs/job_marks.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/output_barrier.h"
 
 #define STALL_SECONDS TEST_NUMBER("guest/unlock-seconds", 10)
+/* A change may hold the lock of a directory, for which a recall waits two seconds at most. */
+#define CHANGE_MS ((int64_t)TEST_NUMBER("guest/change-ms", 1000))
+#define CHANGE_TICK_SECONDS 0.1
+#define PIPEFUL_BYTES (64u << 10)
 
-struct unlock {
+struct request {
 	int fd;
 	struct output_mark mark;
 	uint64_t fence; /* for its sockets */
-	struct unlock *prev, *next;
+	int64_t since_ms;
+	struct request *prev, *next;
 };
 
-struct unlocks {
+/* The requests of one kind. */
+struct queue {
+	struct output_barrier *barrier;
+	int listener;
+	ev_io io;
+	bool has_had_any;
+	struct request *waiting; /* oldest first */
+	ev_timer tick;
+};
+
+struct output_barrier {
 	const struct job_copy *copy;
 	struct daemon_connection *daemon;
 	struct streams *streams;
 	struct carried *carried;
-	int listener;
-	ev_io io;
-	bool have_come;
-	struct unlock *waiting; /* oldest first */
-	ev_timer tick;
+
+	struct queue unlocks;
 	uint64_t missing_bytes; /* for the oldest, at the last tick; 0 if it is new */
 	unsigned int stalled_seconds;
+
+	struct queue changes;
+	int64_t behind_ms[LINK_STREAM_END]; /* since when a stream holds them up; 0: it does not */
+	uint64_t late_fence;                /* for which one has waited in vain */
+
+	int under_way, flag; /* the descriptor for mosix-mfs, and the eventfd in it */
+	bool is_raised, watches_job;
+	ev_check awake;
 };
+
+/* ------------------------------------------------------------------ is output under way? */
+
+static uint64_t bytes_before(const struct output_barrier *b, unsigned int stream, uint64_t offset)
+{
+	struct output_mark mark = {0};
+
+	mark.offsets[stream] = offset;
+	return streams_bytes_before(b->streams, &mark);
+}
+
+static bool watch(const struct output_barrier *b, int fd, uint32_t events)
+{
+	return fd < 0 ||
+	       !epoll_ctl(b->under_way, EPOLL_CTL_ADD, fd,
+			  &(struct epoll_event){.events = events}) ||
+	       errno == EEXIST;
+}
+
+/* A terminal's output reaches the master a moment late, but each write wakes the slave at once. */
+static bool watch_job(const struct output_barrier *b)
+{
+	const struct stdio *s = streams_stdio(b->streams);
+
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		if (!link_is_input(i) && !watch(b, s->pipes[i], EPOLLIN))
+			return false;
+	return watch(b, s->master, EPOLLIN) && watch(b, s->slave, EPOLLOUT | EPOLLET);
+}
+
+/* Returns false if output may be under way that only the flag can show. */
+static bool settle(struct output_barrier *b)
+{
+	struct epoll_event seen[LINK_STREAM_END + 3];
+
+	if (!job_copy_is_running(b->copy) || (!b->watches_job && !watch_job(b)))
+		return false;
+	b->watches_job = true;
+	for (const struct carried_entry *e = NULL; (e = carried_next(b->carried, e));)
+		if (e->mode != CARRIED_KEPT)
+			return false;
+	if (stdio_has_tty(streams_stdio(b->streams))) {
+		(void)epoll_wait(b->under_way, seen, ARRAY_SIZE(seen), 0);
+		streams_take_tty(b->streams);
+	}
+	return streams_is_flushed(b->streams) && !bytes_before(b, LINK_TTY_OUT, UINT64_MAX) &&
+	       (!lane_epoch(streams_lane(b->streams)) || carried_is_fenced(b->carried));
+}
+
+static void set_flag(struct output_barrier *b, bool raise)
+{
+	eventfd_t count;
+
+	if (raise != b->is_raised)
+		(void)(raise ? eventfd_write(b->flag, 1) : eventfd_read(b->flag, &count));
+	b->is_raised = raise;
+}
+
+static void on_awake(struct ev_loop *loop, ev_check *w, int revents)
+{
+	set_flag(w->data, true);
+}
+
+/* ------------------------------------------------------------------ queues */
 
 /* A close alone would not do, because the guest's children may have the descriptor too. */
 static void hang_up(int fd)
@@ -42,137 +130,248 @@ static void hang_up(int fd)
 	close(fd);
 }
 
-static void let_oldest_go(struct unlocks *u)
+static void let_oldest_go(struct queue *q)
 {
-	struct unlock *oldest = u->waiting;
+	struct request *oldest = q->waiting;
 
-	DL_DELETE(u->waiting, oldest);
+	DL_DELETE(q->waiting, oldest);
 	hang_up(oldest->fd);
 	free(oldest);
-	u->missing_bytes = u->stalled_seconds = 0;
-	if (!u->waiting)
-		ev_timer_stop(event_loop, &u->tick);
+	if (!q->waiting)
+		ev_timer_stop(event_loop, &q->tick);
 }
 
-static int accept_next(const struct unlocks *u)
+static int accept_next(const struct queue *q)
 {
-	return accept4(u->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	return accept4(q->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 }
 
-void unlocks_end(struct unlocks *u)
+static void end_queue(struct queue *q)
 {
-	if (u->listener < 0)
+	if (q->listener < 0)
 		return;
-	(void)shutdown(u->listener, SHUT_RD);
-	for (int fd; (fd = accept_next(u)) >= 0;)
+	(void)shutdown(q->listener, SHUT_RD);
+	for (int fd; (fd = accept_next(q)) >= 0;)
 		hang_up(fd);
-	watch_close(&u->io, &u->listener);
-	while (u->waiting)
-		let_oldest_go(u);
+	watch_close(&q->io, &q->listener);
+	while (q->waiting)
+		let_oldest_go(q);
 }
 
-static void on_connection(struct ev_loop *loop, ev_io *w, int revents)
+/* Returns NULL if there is none. */
+static struct request *add_request(struct queue *q)
 {
-	struct unlocks *u = w->data;
-	const int fd = accept_next(u);
-	struct unlock *added;
+	const int fd = accept_next(q);
+	struct request *added;
 
 	if (fd < 0)
-		return;
-	u->have_come = true;
+		return NULL;
+	q->has_had_any = true;
 	added = malloc(sizeof(*added));
 	if (!added) {
 		hang_up(fd);
-		return;
+		return NULL;
 	}
 	added->fd = fd;
-	streams_mark_output(u->streams, &added->mark);
-	added->fence = carried_fence(u->carried);
-	DL_APPEND(u->waiting, added);
-	if (!ev_is_active(&u->tick))
-		ev_timer_again(loop, &u->tick);
+	added->since_ms = clock_ms();
+	streams_mark_output(q->barrier->streams, &added->mark);
+	added->fence = carried_fence(q->barrier->carried);
+	DL_APPEND(q->waiting, added);
+	if (!ev_is_active(&q->tick))
+		ev_timer_again(event_loop, &q->tick);
+	return added;
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
+static bool has_arrived(const struct output_barrier *b, const struct request *r)
 {
-	struct unlocks *u = w->data;
-	const uint64_t missing_bytes = streams_bytes_before(u->streams, &u->waiting->mark);
+	return !streams_bytes_before(b->streams, &r->mark) &&
+	       carried_has_passed(b->carried, r->fence);
+}
 
-	u->stalled_seconds = missing_bytes == u->missing_bytes ? u->stalled_seconds + 1 : 1;
-	u->missing_bytes = missing_bytes;
-	for (const struct unlock *each = u->waiting; each; each = each->next)
+/* ------------------------------------------------------------------ unlocks */
+
+static void on_unlock(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)add_request(w->data);
+}
+
+static void on_unlock_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct queue *q = w->data;
+	struct output_barrier *b = q->barrier;
+	const uint64_t missing_bytes = streams_bytes_before(b->streams, &q->waiting->mark);
+
+	b->stalled_seconds = missing_bytes == b->missing_bytes ? b->stalled_seconds + 1 : 1;
+	b->missing_bytes = missing_bytes;
+	for (const struct request *each = q->waiting; each; each = each->next)
 		(void)send(each->fd, "", 1, MSG_NOSIGNAL);
-	if (u->stalled_seconds < STALL_SECONDS)
+	if (b->stalled_seconds < STALL_SECONDS)
 		return;
-	daemon_tell_user(u->daemon,
+	daemon_tell_user(b->daemon,
 			 "nobody has taken the job's output for %u s, so its unlocks no longer "
 			 "wait for that; its lines may mix with those of other writers",
-			 u->stalled_seconds);
-	unlocks_end(u);
+			 b->stalled_seconds);
+	end_queue(q);
 }
 
-static bool may_oldest_go(const struct unlocks *u)
+/* ------------------------------------------------------------------ changes */
+
+/* Takes from @r what has held changes up for long enough. */
+static void pass_late_output(struct output_barrier *b, struct request *r)
 {
-	return !streams_bytes_before(u->streams, &u->waiting->mark) &&
-	       carried_has_passed(u->carried, u->waiting->fence);
+	const int64_t late_ms = clock_ms() - CHANGE_MS;
+
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++) {
+		const uint64_t bytes =
+			r->mark.offsets[i] ? bytes_before(b, i, r->mark.offsets[i]) : 0;
+
+		if (!b->behind_ms[i] && bytes > (r->since_ms > late_ms ? PIPEFUL_BYTES : 0))
+			b->behind_ms[i] = r->since_ms;
+		if (b->behind_ms[i] && b->behind_ms[i] <= late_ms)
+			r->mark.offsets[i] = 0;
+	}
+	if (r->since_ms <= late_ms)
+		b->late_fence = r->fence;
+	if (!carried_has_passed(b->carried, b->late_fence))
+		r->fence = 0;
 }
 
-void unlocks_before_wait(struct unlocks *u, bool is_freezing)
+static void on_change(struct ev_loop *loop, ev_io *w, int revents)
 {
-	/* Only a copy that has left, and is dying, unlocks while it counts as frozen. */
-	const bool is_served = is_freezing || !job_copy_is_frozen(u->copy);
+	struct queue *q = w->data;
+	struct request *added = add_request(q);
 
-	if (u->waiting && is_served)
-		streams_take_output(u->streams);
-	if (u->waiting && is_freezing)
-		carried_serve(u->carried, FLOW_SETTLE);
-	while (u->waiting && (!is_served || may_oldest_go(u)))
-		let_oldest_go(u);
+	if (!added)
+		return;
+	(void)unix_send_fd(added->fd, "", 1, q->barrier->under_way, MSG_NOSIGNAL);
+	pass_late_output(q->barrier, added);
 }
 
-bool unlocks_may_wait(const struct unlocks *u)
+static void on_change_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	return u->listener >= 0;
+	struct queue *q = w->data;
+
+	for (struct request *each = q->waiting; each; each = each->next)
+		pass_late_output(q->barrier, each);
 }
 
-bool unlocks_have_come(const struct unlocks *u)
+/* ------------------------------------------------------------------ the guest */
+
+void output_barrier_before_wait(struct output_barrier *b, bool is_freezing)
 {
-	return u->have_come;
+	/* Only criu, and a copy that has left and is dying, use files while it counts as frozen. */
+	const bool is_served = is_freezing || !job_copy_is_frozen(b->copy);
+	const bool holds_any = b->unlocks.waiting || b->changes.waiting;
+
+	if (holds_any && is_served)
+		streams_take_output(b->streams);
+	if (holds_any && is_freezing)
+		carried_serve(b->carried, FLOW_SETTLE);
+	while (b->unlocks.waiting && (!is_served || has_arrived(b, b->unlocks.waiting))) {
+		let_oldest_go(&b->unlocks);
+		b->missing_bytes = b->stalled_seconds = 0;
+	}
+	if (!b->changes.has_had_any)
+		return;
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		if (b->behind_ms[i] && !bytes_before(b, i, UINT64_MAX))
+			b->behind_ms[i] = 0;
+	/* First, because the thread that goes on may make its next change at once. */
+	set_flag(b, !settle(b));
+	while (b->changes.waiting && (!is_served || has_arrived(b, b->changes.waiting)))
+		let_oldest_go(&b->changes);
 }
 
-bool unlocks_are_waiting(const struct unlocks *u)
+void output_barrier_end(struct output_barrier *b)
 {
-	return u->waiting;
+	end_queue(&b->unlocks);
+	end_queue(&b->changes);
 }
 
-int unlocks_listen(struct unlocks *u, struct err *e)
+bool output_barrier_may_hold(const struct output_barrier *b)
 {
-	int r;
+	return b->changes.listener >= 0;
+}
 
-	if (job_copy_is_at_home(u->copy) || u->copy->spec->detach)
-		return 0;
-	r = job_mark_listen(u->copy->job, JOB_MARK_OUTPUT);
-	if (r < 0)
-		return err_sys(e, r, "cannot listen for the job's unlocks");
-	u->listener = r;
-	watch_io(&u->io, u->listener, EV_READ);
+bool output_barrier_holds_unlock(const struct output_barrier *b)
+{
+	return b->unlocks.waiting;
+}
+
+bool output_barrier_has_seen_unlock(const struct output_barrier *b)
+{
+	return b->unlocks.has_had_any;
+}
+
+static void name_output_files(const struct job_copy *c)
+{
+	struct job_numbers files = {0};
+
+	for (size_t i = 0; i < c->spec->n_descriptors && files.count < JOB_NUMBERS_MAX; i++) {
+		const Mosix__Descriptor *d = c->spec->descriptors[i];
+
+		if (d->has_inode && !link_is_input(d->source))
+			files.list[files.count++] = d->inode;
+	}
+	job_mark_set_numbers(c->job, JOB_MARK_OUTPUT_FILES, &files);
+}
+
+static int listen_at(struct queue *q, enum job_mark mark)
+{
+	const int fd = job_mark_listen(q->barrier->copy->job, mark);
+
+	if (fd < 0)
+		return fd;
+	q->listener = fd;
+	watch_io(&q->io, fd, EV_READ);
 	return 0;
 }
 
-struct unlocks *unlocks_new(const struct job_copy *copy, struct daemon_connection *daemon,
-			    struct streams *streams, struct carried *carried)
+int output_barrier_listen(struct output_barrier *b, struct err *e)
 {
-	struct unlocks *u = malloc(sizeof(*u));
+	int r = 0;
 
-	if (!u)
+	if (job_copy_is_at_home(b->copy) || b->copy->spec->detach)
+		return 0;
+	name_output_files(b->copy);
+	if ((b->under_way = epoll_create1(EPOLL_CLOEXEC)) < 0 ||
+	    (b->flag = eventfd(1, EFD_CLOEXEC | EFD_NONBLOCK)) < 0 || !watch(b, b->flag, EPOLLIN))
+		r = -errno;
+	if (r == 0)
+		r = listen_at(&b->unlocks, JOB_MARK_UNLOCKS);
+	if (r == 0)
+		r = listen_at(&b->changes, JOB_MARK_CHANGES);
+	if (r < 0)
+		return err_sys(e, r, "cannot listen for the job's changes to files");
+	ev_check_start(event_loop, &b->awake);
+	return 0;
+}
+
+struct output_barrier *output_barrier_new(const struct job_copy *copy,
+					  struct daemon_connection *daemon, struct streams *streams,
+					  struct carried *carried)
+{
+	struct output_barrier *b = malloc(sizeof(*b));
+
+	if (!b)
 		return NULL;
-	*u = (struct unlocks){.copy = copy,
-			      .daemon = daemon,
-			      .streams = streams,
-			      .carried = carried,
-			      .listener = -1};
-	ev_io_init(&u->io, on_connection, -1, 0);
-	ev_timer_init(&u->tick, on_tick, 0, 1);
-	u->io.data = u->tick.data = u;
-	return u;
+	*b = (struct output_barrier){.copy = copy,
+				     .daemon = daemon,
+				     .streams = streams,
+				     .carried = carried,
+				     .unlocks = {.barrier = b, .listener = -1},
+				     .changes = {.barrier = b, .listener = -1},
+				     .under_way = -1,
+				     .flag = -1,
+				     .is_raised = true};
+	ev_io_init(&b->unlocks.io, on_unlock, -1, 0);
+	ev_timer_init(&b->unlocks.tick, on_unlock_tick, 0, 1);
+	b->unlocks.io.data = b->unlocks.tick.data = &b->unlocks;
+	ev_io_init(&b->changes.io, on_change, -1, 0);
+	ev_timer_init(&b->changes.tick, on_change_tick, 0, CHANGE_TICK_SECONDS);
+	b->changes.io.data = b->changes.tick.data = &b->changes;
+	ev_check_init(&b->awake, on_awake);
+	ev_set_priority(&b->awake, EV_MAXPRI);
+	b->awake.data = b;
+	return b;
 }

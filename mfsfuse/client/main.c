@@ -30,6 +30,7 @@
 #include "mfsfuse/client/cache/contents.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
+#include "mfsfuse/client/dispatch/output_barrier.h"
 #include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/client/inotify/replayed_ops.h"
 #include "mfsfuse/client/inotify/subscriptions.h"
@@ -240,6 +241,7 @@ static int tick(struct chan *c)
 
 	contents_expire();
 	callers_expire();
+	output_barrier_expire();
 	return r < 0 ? r : usage_report(c, session_fetched(false), session_fetched(true));
 }
 

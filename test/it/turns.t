@@ -1,6 +1,6 @@
 #!/bin/bash
-# Checks that a job's output reaches its pipe or terminal before its later unlock reaches anybody.
-# everyday: each way to unlock; jobs at home, which have the pipe itself; a reader that is slow, or waits for the lock
+# Checks that a job's output reaches its pipe or terminal before its later unlock or change to a file reaches anybody.
+# everyday: each way to unlock; markers; jobs at home, which have the pipe itself; a reader that is slow, or waits for the lock
 # campaign: moves between the turns
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -193,6 +193,59 @@ held_up() {
 	SH
 }
 try "while an unlock waits, a move is refused, and the job can be killed" held_up
+
+# On a loaded machine, output may take longer than a change waits.
+patient() {
+	needs_fail_points
+	trap 'lab sh n2 rm -f /run/mosix-fail/guest.change-ms' EXIT
+	shorten guest/change-ms 12000 n2
+}
+
+markers() {
+	patient
+	gives '0 late' <<-'SH'
+		program job /usr/bin/python3 <<'END'
+		import os, socket, sys
+		out = socket.socket(socket.AF_UNIX)
+		fd = out.connect("socket") or out.fileno() if sys.argv[1] == "socket" else 1
+		log = os.open("log", os.O_WRONLY | os.O_APPEND)
+		for n in range(40):
+		    os.write(fd, b"x")
+		    [lambda: os.mkdir("m%d" % n), lambda: open("m%d" % n, "w").close(), lambda: os.symlink(".", "m%d" % n),
+		     lambda: os.write(log, b"x")][n % 4]()
+		    while not os.path.exists("seen%d" % n):
+		        pass
+		END
+		program watch /usr/bin/python3 <<'END'
+		import os, select, socket, subprocess
+		late = 0
+		for kind in "pipe", "terminal", "socket":
+		    os.mkdir(kind + "s"), os.chdir(kind + "s"), open("log", "w").close()
+		    server = socket.socket(socket.AF_UNIX)
+		    server.bind("socket"), server.listen()
+		    ours, its = os.openpty() if kind == "terminal" else os.pipe()
+		    job = subprocess.Popen(["mosix-run", "-n", "n2", "job", kind], stdin=subprocess.DEVNULL, stdout=its)
+		    ours = server.accept()[0].detach() if kind == "socket" else ours
+		    for n in range(40):
+		        while not (os.path.getsize("log") > n // 4 if n % 4 == 3 else os.path.lexists("m%d" % n)):
+		            os.sched_yield()
+		        late += not select.select([ours], [], [], 0)[0]
+		        os.read(ours, 1), open("seen%d" % n, "w").close()
+		    job.wait(), os.chdir("..")
+		print(late, "late")
+		END
+		watch
+	SH
+}
+try "a job's output to a pipe, terminal or connection arrives before its next change to a file" markers
+
+full_pipe() {
+	gives 1000000 <<-'SH'
+		mosix-run -n n2 bash -c 'head -c 200000 /dev/zero; head -c 800000 /dev/zero & for i in {1..400}; do : >file; done; : >written; wait' |
+			{ await written; wc -c; }
+	SH
+}
+try "a full pipe does not keep a job from changing files" full_pipe
 
 campaign || exit 0
 

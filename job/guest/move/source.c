@@ -725,7 +725,7 @@ static void report_frozen(struct guest *g, const struct obstacles *o)
 		move_warn_of_harm(g, "the job must stop at once; a find -xdev, du -x or the like "
 				     "that it began at this instant may miss files.");
 	source.pledges_lock = o->moment.pledges_lock;
-	source.uses_locks = o->moment.has_locks || unlocks_have_come(g->unlocks) ||
+	source.uses_locks = o->moment.has_locks || output_barrier_has_seen_unlock(g->barrier) ||
 			    tether_has_locked(g->tether);
 	source.disks = o->disks;
 	source.lacks_updated_files = !o->has_updated_file;
@@ -805,14 +805,14 @@ bool guest_source_is_freezing(void)
 	return ev_is_active(&source.freezing);
 }
 
-/* A thread that unlocks or writes a relayed file freezes only when we have answered. */
+/* A thread at the barrier, or at a relayed file, freezes only when we have answered. */
 static void on_freezing(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 	const bool is_blocked = !streams_take_file_results(g->streams);
 	const bool is_busy = relayed_files_is_busy(g->relayed);
 	const int r = cgroup_freeze(g->copy.cgroup, 0);
-	const bool is_unlocking = unlocks_are_waiting(g->unlocks);
+	const bool is_unlocking = output_barrier_holds_unlock(g->barrier);
 	const int limit_ms = is_unlocking ? UNLOCK_MS : FREEZE_MS;
 	struct moment m = {.kind = MOMENT_BAD};
 
@@ -836,14 +836,14 @@ static void on_freezing(struct ev_loop *loop, ev_timer *w, int revents)
 static void freeze_job(struct guest *g, const struct guest_event *ev)
 {
 	const bool must_serve = relayed_files_exist(g->relayed);
-	const bool may_unlock = unlocks_may_wait(g->unlocks);
-	const int timeout_ms = may_unlock ? QUICK_FREEZE_MS : FREEZE_MS;
+	const bool may_wait = output_barrier_may_hold(g->barrier);
+	const int timeout_ms = may_wait ? QUICK_FREEZE_MS : FREEZE_MS;
 	int r;
 
 	source.frozen_at_usec = clock_usec();
 	streams_stop(g->streams);
 	r = calls_begin_freeze(g->copy.cgroup, &source.waits, must_serve ? 0 : timeout_ms);
-	if (must_serve || (may_unlock && r == -ETIMEDOUT))
+	if (must_serve || (may_wait && r == -ETIMEDOUT))
 		ev_timer_again(event_loop, &source.freezing);
 	else
 		end_freeze(g, r);

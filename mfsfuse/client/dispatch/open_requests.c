@@ -15,6 +15,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/base/saved_state.h"
 #include "mfsfuse/client/dispatch/closes.h"
+#include "mfsfuse/client/dispatch/output_barrier.h"
 
 #define READERS_MAX 64 /* more than libfuse starts */
 /*
@@ -138,7 +139,9 @@ ssize_t open_requests_read(int fd, uint64_t tag, void *buf, size_t len)
 	if (is_ordinary && --ordinary_readers == 0)
 		pthread_cond_signal(&turn_ended);
 	pthread_mutex_unlock(&lock);
-	if (mark && closes_put_aside(buf, (size_t)n, mark)) {
+	if (is_ordinary && n >= (ssize_t)sizeof(struct fuse_in_header) &&
+	    (output_barrier_put_aside(buf, (size_t)n, mark) ||
+	     (mark && closes_put_aside(buf, (size_t)n, mark)))) {
 		errno = EINTR; /* libfuse then reads the next one */
 		return -1;
 	}

@@ -3,7 +3,7 @@
  * FUSE operations of mosix-mfs on locks, and flush. The server holds all locks, so they exclude
  * processes on every node, including the file's own. A lock that is granted after its caller
  * stopped waiting is undone. Mapped pages are written back before an exclusive lock is released
- * (ops/shared_pages.h), and a job's output arrives before any lock is (ops/unlocks.h).
+ * (ops/shared_pages.h), and a job's output arrives before any lock is (dispatch/output_barrier.h).
  */
 #include "mfsfuse/client/ops/lock.h"
 
@@ -18,6 +18,7 @@
 #include "mfsfuse/client/base/user_shares.h"
 #include "mfsfuse/client/dispatch/closes.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/output_barrier.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/calls.h"
 #include "mfsfuse/client/inodes/lock_table.h"
@@ -25,7 +26,6 @@
 #include "mfsfuse/client/ops/early_writes.h"
 #include "mfsfuse/client/ops/ioctl.h"
 #include "mfsfuse/client/ops/shared_pages.h"
-#include "mfsfuse/client/ops/unlocks.h"
 
 static struct call *lock_call(fuse_req_t req, enum mfs_op op, const struct fuse_file_info *fi)
 {
@@ -235,9 +235,9 @@ static void lock_or_unlock(struct call *c, bool exclusive)
 					   : is_unlock(c);
 	pthread_mutex_unlock(&c->peer->lock);
 	if (was_exclusive && !exclusive)
-		unlock_after_output(c->pid, f->uid, send_after_pages, c);
+		output_barrier_hold_unlock(c->pid, f->uid, send_after_pages, c);
 	else if (releases)
-		unlock_after_output(c->pid, f->uid, send_lock, c);
+		output_barrier_hold_unlock(c->pid, f->uid, send_lock, c);
 	else
 		send_lock(c);
 }
@@ -436,5 +436,5 @@ void client_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	}
 	*held = (struct flush){req, f, fi->lock_owner};
-	unlock_after_output(fuse_req_ctx(req)->pid, f->uid, resume_flush, held);
+	output_barrier_hold_unlock(fuse_req_ctx(req)->pid, f->uid, resume_flush, held);
 }
