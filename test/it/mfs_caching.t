@@ -371,6 +371,30 @@ both_killed() { # OPEN-FLAGS
 try "such writes arrive although the link is cut and both client and server are killed" both_killed $new
 try "... and appends arrive exactly once" both_killed $appending
 
+# The server is paused, and the queue has room for far fewer entries than these writes.
+joined() { # OPEN-FLAGS [WHAT THE CLIENT DOES AFTER A JOIN]
+	[ -z "${2:-}" ] || needs_repeats
+	fresh ': >file'
+	wait_for 20 delegating
+	coproc lab sh -u alice n2 python3 -u /srv/agent.py
+	assert_eq "$(ask_agent "[\"open_with\", \"$far/file\", $1]")" '["ok", 3]'
+	assert_eq "$(ask_agent '["burst", 3, [[0, "100 "], [4, "101 "]]]')" '["ok", null]'
+	lab sh n1 sh -c 'echo pause >/run/mosix-fail/mfs.write'
+	trap resume_writes EXIT
+	[ -z "${2:-}" ] || lab sh n2 sh -c "echo $2 >/run/mosix-fail/mfs.joined"
+	echo "[\"burst\", 3, [$(for i in {2..199}; do printf '[%d, "%d "],' $((i * 4)) $((i + 100)); done | sed 's/,$//')]]" >&"${COPROC[1]}"
+	if [ -n "${2:-}" ]; then
+		wait_for 20 lab sh n2 test ! -e /run/mosix-fail/mfs.joined
+		resume_writes
+	fi
+	read -r -t 60 answer <&"${COPROC[0]}"
+	resume_writes
+	assert_eq "$answer $(ask_agent '["close", 3]')" '["ok", null] ["ok", null]'
+	assert_eq "$(at_home 'cat file')" "$(echo {100..299}) "
+}
+try "small writes join one another, so that they need not wait for the server" joined $new
+try "a joined append arrives exactly once if the client dies before it answers" joined $appending kill
+
 client_frozen() {
 	write_behind $new
 	lab sh n2 pkill -STOP -x mosix-mfs

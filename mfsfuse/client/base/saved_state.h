@@ -83,6 +83,8 @@ struct held_lock {
 struct write_rec {
 	uint64_t id; /* increases with each write */
 	uint64_t inode;
+	/* The last request that has joined it, if the frame's body has reached that length. */
+	uint64_t joined_request, joined_len;
 	uint8_t frame[MFS_HDR_SIZE + MFS_DATA_MAX];
 };
 

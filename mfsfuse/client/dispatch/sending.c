@@ -149,7 +149,9 @@ static fuse_req_t submit_call(struct call *c, bool may_enter)
 		early = steal_ptr(c->req);
 	if (early)
 		closes_begin_write(c->rec->id, writer);
-	if (!c->parked)
+	if (early && queue_make_joinable(c))
+		peer_send_later(p, &c->frame);
+	else if (!c->parked)
 		send_in_turn(p, c);
 	else if (!p->stream)
 		peer_want(p);
@@ -158,6 +160,8 @@ static fuse_req_t submit_call(struct call *c, bool may_enter)
 
 static fuse_req_t begin_call(struct call *c, bool may_enter, call_fn *done)
 {
+	fuse_req_t joined;
+
 	c->done = done;
 	if (c->out.failed) {
 		done(c, &(struct result){.err = EINVAL});
@@ -169,7 +173,12 @@ static fuse_req_t begin_call(struct call *c, bool may_enter, call_fn *done)
 	c->start = (uint64_t)clock_ms();
 	deleg_call_begins(c);
 	cached_file_call_begins(c);
-	return submit_call(c, may_enter);
+	if (!may_enter || !queue_try_join(c))
+		return submit_call(c, may_enter);
+	joined = c->req;
+	call_free(c);
+	FAIL_POINT("mfs/joined");
+	return joined;
 }
 
 void call_send(struct call *c, call_fn *done)

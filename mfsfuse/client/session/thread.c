@@ -51,7 +51,8 @@ static void deliver_reply(struct peer *p, struct receiver *rx)
 
 	pthread_mutex_lock(&p->lock);
 	c = call_find(p, rx->h.xid);
-	if (c && (c->frame.is_queued || c->busy || c->parked || c->awaits_turn))
+	if (c && (c->frame.is_queued || c->busy || c->parked || c->awaits_turn ||
+		  p->write_back.lingering == &c->frame))
 		c = NULL; /* not sent yet, so this is not its reply */
 	/* A lock call stays in the table, so that others wait until any undo is sent. */
 	if (c && c->changes_locks)

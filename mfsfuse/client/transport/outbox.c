@@ -7,6 +7,7 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/net/stream.h"
 #include "common/scope_lock.h"
@@ -49,7 +50,7 @@ static bool write_frame(struct peer *p, struct frame *f)
 	return true;
 }
 
-void peer_send(struct peer *p, struct frame *f)
+static void send_or_queue(struct peer *p, struct frame *f)
 {
 	if (!p->stream) {
 		peer_want(p);
@@ -64,6 +65,27 @@ void peer_send(struct peer *p, struct frame *f)
 	f->is_queued = true;
 	DL_APPEND(p->queue, f);
 	peer_kick(p);
+}
+
+void peer_send_lingering(struct peer *p)
+{
+	if (p->write_back.lingering)
+		send_or_queue(p, steal_ptr(p->write_back.lingering));
+}
+
+void peer_send(struct peer *p, struct frame *f)
+{
+	peer_send_lingering(p);
+	send_or_queue(p, f);
+}
+
+void peer_send_later(struct peer *p, struct frame *f)
+{
+	peer_send_lingering(p);
+	if (p->stream)
+		p->write_back.lingering = f;
+	else
+		send_or_queue(p, f);
 }
 
 void outbox_flush(struct peer *p)
@@ -83,6 +105,7 @@ void outbox_clear(struct peer *p)
 {
 	struct frame *f, *next;
 
+	p->write_back.lingering = NULL;
 	DL_FOREACH_SAFE (p->queue, f, next) {
 		DL_DELETE(p->queue, f);
 		f->is_queued = false;

@@ -20,6 +20,9 @@ struct frame {
 uint64_t xid_next(void);
 /* Sends or queues the frame; without a connection, requests one. Needs the peer's lock. */
 void peer_send(struct peer *p, struct frame *f);
+/* The same, but the frame lingers until the next one or peer_send_lingering(). It may grow. */
+void peer_send_later(struct peer *p, struct frame *f);
+void peer_send_lingering(struct peer *p);
 /* Sends a message that has no reply: op, node, a and b of @h. Drops it if memory is short. */
 void peer_notify(struct peer *p, const struct mfs_hdr *h);
 /* The same for a caller that holds the peer's lock. */

@@ -37,6 +37,8 @@ struct write_back_queue {
 	size_t bytes;
 	size_t write_bytes_max; /* follows the speed of the link */
 	uint64_t early_writes;  /* counts all writes ever answered early */
+	/* See peer_send_later(). */
+	struct frame *lingering;
 };
 
 struct peer {

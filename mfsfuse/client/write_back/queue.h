@@ -6,6 +6,9 @@
  * it. The server runs our later requests on that mount after it, and all entries are resent in
  * their order.
  *
+ * While an entry is under way, a small one after it lingers in the outbox. The next writes of its
+ * thread *join* it, if they go on where it ends. So a burst costs one message for each round trip.
+ *
  * A write may enter under GRANT_WRITES, because nobody else can use the file meanwhile. Its error
  * goes to the next write(2), fsync(2) or close(2), and the last two wait for it.
  */
@@ -18,6 +21,8 @@
 bool queue_has_request(struct peer *p);
 /* Counts an entry that an earlier process has left, before it is sent. c->rec is set. */
 void queue_restore(struct call *c);
+/* Returns true if an entry has taken the data of the unsent WRITE @c, which is then done. */
+bool queue_try_join(const struct call *c);
 /* Keeps the error for the program, if the server has not written all of the entry. */
 void queue_judge(const struct call *c, const struct result *r);
 
@@ -25,6 +30,8 @@ void queue_judge(const struct call *c, const struct result *r);
 
 /* Makes an entry of the unsent call and returns true, if it may enter and there is room. */
 bool queue_try_enter(struct call *c);
+/* Returns true if further writes may join the new entry @c, so that it should linger. */
+bool queue_make_joinable(struct call *c);
 void queue_leave(struct call *c);
 /* Adapts the room to the time that the WRITE @c has taken, whether it was an entry or not. */
 void queue_time_write(const struct call *c);
