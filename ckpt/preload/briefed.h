@@ -5,7 +5,7 @@
 
 #include "ckpt/preload/briefing_file.h"
 
-/* Returns the briefing, or NULL if the worker is from before an upgrade and gives none. */
+/* Returns the briefing, or NULL in a program for which it is not meant. */
 struct briefing_file *briefed_file(void);
 void briefed_report(enum briefing_report report);
 

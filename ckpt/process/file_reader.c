@@ -2,7 +2,6 @@
 /* See file_reader.h. Each change of the file-system uid from or to 0 resets some capabilities. */
 #include "ckpt/process/file_reader.h"
 
-#include <sys/fsuid.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -47,9 +46,9 @@ int file_reader_as_root(int (*fn)(void *arg), void *arg)
 
 	if (capabilities_call(SYS_capget, &c) < 0)
 		return -1;
-	user = (uid_t)setfsuid(getuid());
+	user = file_user_set_uid(getuid());
 	r = fn(arg);
-	setfsuid(user);
+	file_user_set_uid(user);
 	return user && capabilities_call(SYS_capset, &c) < 0 ? -1 : r;
 }
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The limits, commands and events that the engine (ckpt/engine/engine.h) and its worker share. The
- * messages are in ckpt/worker.proto. After an upgrade an old guest starts a new worker, so the
- * numbers of commands and events never change.
+ * messages are in ckpt/worker.proto. They are part of the protocol (common/protocol.h).
  */
 #ifndef MOSIX_CKPT_WORKER_PROTOCOL_H
 #define MOSIX_CKPT_WORKER_PROTOCOL_H

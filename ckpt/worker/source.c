@@ -565,7 +565,7 @@ static int start_dump(struct source *s)
 	r = brief_criu(s);
 	if (r == 0)
 		r = extra_check(s);
-	/* A guest from before an upgrade sends WORKER_DUMP without a WORKER_COPY first. */
+	/* WORKER_COPY is optional. */
 	if (r == 0 && !s->net)
 		r = source_connect(s);
 	if (r == 0)

@@ -84,7 +84,6 @@ const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX])
 	if (job_copy_is_at_home(c))
 		return c->tree;
 	snprintf(buf, JOB_TREE_MAX, CONF_MFS_HOME "/%u", jobid_home(c->job));
-	/* A mosix-mfs that was started before an upgrade may not have this path. */
 	fd = open(buf, O_PATH | O_CLOEXEC);
 	if (fd < 0)
 		return c->tree;

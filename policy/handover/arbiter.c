@@ -49,7 +49,6 @@ static const struct handover_state states[ARBITER_STATES] = {
 
 /* The source has not voted in these states, so losing the source aborts the move. */
 #define UNVOTED (IN(ARBITER_PREPARING) | IN(ARBITER_MOVING) | IN(ARBITER_READY))
-#define UNDECIDED (UNVOTED | IN(ARBITER_DUMPED))
 #define UNFINISHED (IN(ARBITER_UNLOCKING) | IN(ARBITER_COMMITTING))
 #define COMMITTED (IN(ARBITER_COMMITTING) | IN(ARBITER_KILLING) | IN(ARBITER_THAWING))
 

@@ -384,11 +384,6 @@ int travel_settle(struct travel *t, struct err *why)
 	return 0;
 }
 
-const struct carriable *travel_found(const struct travel *t)
-{
-	return &t->found;
-}
-
 void travel_pack(const struct travel *t, struct packer *p)
 {
 	pack_u32(p, (uint32_t)t->found.count);

@@ -29,7 +29,6 @@ void travel_begin(struct travel *t, const struct carriable *found, bool may_go_h
  * errno means that this is a bad moment. Says @why in both cases.
  */
 int travel_settle(struct travel *t, struct err *why);
-const struct carriable *travel_found(const struct travel *t);
 void travel_pack(const struct travel *t, struct packer *p);
 
 /* Appends to @inherit, as stdio_restore() fills it. */

@@ -32,8 +32,7 @@
 #define SUSPECT_MS 10000
 #define SEARCH_SHARE 200 /* each search of the job takes at most this fraction of a CPU */
 #define CHILD_SEARCH_SHARE 20
-#define YOUNG_USEC 2000000 /* short jobs are spared the reading of their programs */
-#define STALL_USEC 500000  /* a longer search has waited for the link */
+#define STALL_USEC 500000 /* a longer search has waited for the link */
 
 struct sample {
 	struct usage_numbers numbers;
