@@ -118,15 +118,12 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  It gets a copy, with another inode number and the job's user as owner.
 |  Holds an ended TCP connection, or a unix socket whose name was removed
 :  The socket may report another error, address or name.
-|  Has made a terminal
-:  A move or restore drops its input if nobody has opened the other end yet; *openpty*(3) opens both. It also ends
-   a stop by Ctrl-S, and drops the echo that was held back.
 |  Has a stopped child
 :  The parent is told of the stop again. So balancing does not move such a job.
 |  Ignores the count that *write*(2) returns
-:  If a write waits for its reader, a move, freeze or checkpoint can cut it short, as Ctrl-Z does. That concerns
-   *writev*(2), programs with a *seccomp*(2) filter, and programs without the shared 64-bit glibc. Any other such write
-   goes on, and does not notice a later *shutdown*(2) by the reader of a unix socket.
+:  A write that waits for its reader goes on after a move, freeze or checkpoint, but does not notice a later
+   *shutdown*(2) by the reader of a unix socket. It is cut short, as by Ctrl-Z, in a 32-bit program, or if it is a
+   *sendmsg*(2) under a *seccomp*(2) filter of the program. A freeze can also cut it in a job that runs a debugger.
 |  Moves between CPUs of Intel and AMD
 :  Instructions that only estimate, such as RCPPS, give slightly different results.
 |  Moves to a CPU with other registers
@@ -283,6 +280,7 @@ most obstacles beforehand. These are the common ones:
 - a device, or an inherited descriptor that cannot travel (DESCRIPTORS in *mosix-run*(1));
 - a named pipe, a deleted file, a writable mapping or a write-locked file that another program uses too;
 - a deleted directory, a deleted file above 1 GiB, or a file that was rotated;
+- a terminal that the job has made, until its other end has been opened, and while Ctrl-S stops it;
 - a debugger, or namespaces of the job's own.
 
 Locks usually move with the job, and are never free meanwhile. Balancing does not move a job that listens
