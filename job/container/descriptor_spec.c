@@ -60,8 +60,9 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 		       (d->number > 2 || (d->number < s->n_stdio &&
 					  s->stdio[d->number] == MOSIX__STDIO_KIND__STDIO_NULL));
 	if (d->number < 3)
-		return d->number <= (s->err_to_out && !s->spread ? LINK_IN : LINK_OUT) &&
-		       is_stream(d) && d->source == d->number && d->number < s->n_stdio &&
+		return !(d->has_path && d->number == LINK_OUT && s->err_to_out && !s->spread) &&
+		       !(d->number == LINK_ERR && (d->has_path || s->err_to_out)) && is_stream(d) &&
+		       d->source == d->number && d->number < s->n_stdio &&
 		       s->stdio[d->number] == MOSIX__STDIO_KIND__STDIO_PIPE;
 	if (is_stream(d) && d->source >= *next_stream && d->source < LINK_STREAM_END) {
 		*next_stream = (d->source | 1) + 1;

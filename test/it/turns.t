@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a job's output reaches its pipe or terminal before its later unlock or change to a file reaches anybody.
-# everyday: each way to unlock; markers; jobs at home, which have the pipe itself; a reader that is slow, or waits for the lock
+# everyday: each way to unlock; markers; the job's own log; jobs at home, which have the pipe itself; a reader that is slow, or waits for the lock
 # campaign: moves between the turns
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -238,6 +238,26 @@ markers() {
 	SH
 }
 try "a job's output to a pipe, terminal or connection arrives before its next change to a file" markers
+
+own_log() {
+	patient
+	gives '0 0 0' <<-'SH'
+		program job /usr/bin/python3 <<'END'
+		import os, sys
+		short, reader = 0, os.open("log", os.O_RDONLY)
+		for n in range(1, 61):
+		    os.write(2, b"x" * 30000)
+		    short += n * 30000 != [lambda: os.stat("log").st_size, lambda: len(open("log").read()),
+		                           lambda: len(os.pread(reader, 1 << 21, 0))][n % 3]()
+		sys.exit(short)
+		END
+		mosix-run -n n2 job >log 2>&1; both=$?
+		mosix-run -n n2 job 2>log; errors=$?
+		{ mosix-run -n n2 job & wait $!; } >log 2>&1; shared=$?
+		echo $both $errors $shared
+	SH
+}
+try "a job away from home finds all its output in its log" own_log
 
 full_pipe() {
 	gives 1000000 <<-'SH'

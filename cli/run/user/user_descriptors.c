@@ -279,6 +279,24 @@ static bool add_standard_output(struct search *s)
 	return !s->found->output || add_stream(s->found, &in, LINK_OUT, steal_ptr(path));
 }
 
+/* Names the file to which we copy a stream, so that the job's looks at it wait for that. */
+static bool add_copied_file(struct search *s, int fd)
+{
+	struct user_descriptors *ud = s->found;
+	Mosix__Descriptor *d;
+
+	if (s->rules.automatic || !s->io->std[fd].seekable ||
+	    (fd == STDERR_FILENO && s->io->err_to_out) ||
+	    ud->count + s->count == INIT_DESCRIPTORS_MAX)
+		return true;
+	d = add(ud, fd, KIND(STREAM), (unsigned int)fd);
+	if (!d)
+		return false;
+	d->has_inode = true;
+	d->inode = open_file_number(fd);
+	return true;
+}
+
 static bool add_standard(struct search *s, int fd)
 {
 	struct inherited in;
@@ -287,7 +305,9 @@ static bool add_standard(struct search *s, int fd)
 		return look_at(fd, &in) && add_carried(s, &in);
 	if (fd == STDIN_FILENO)
 		return !s->rules.reopen_input || add_standard_input(s);
-	return fd == STDERR_FILENO || !s->rules.reopen_output || add_standard_output(s);
+	if (fd == STDOUT_FILENO && s->rules.reopen_output && !add_standard_output(s))
+		return false;
+	return (fd == STDOUT_FILENO && s->found->output) || add_copied_file(s, fd);
 }
 
 static void mark_shared_pipes(struct user_descriptors *ud)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Queues the connections of mosix-mfs, each with the output that it waits for; see the header. */
+#include "job/guest/output_barrier.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -14,7 +16,6 @@
 #include "common/fd.h"
 #include "common/mfs/job_marks.h"
 #include "job/guest/event_loop.h"
-#include "job/guest/output_barrier.h"
 
 #define STALL_SECONDS TEST_NUMBER("guest/unlock-seconds", 10)
 /* A change may hold the lock of a directory, for which a recall waits two seconds at most. */
