@@ -68,6 +68,15 @@ static uint64_t flags_of(uint64_t nr, const uint64_t *args)
 	return nr == SYS_sendto || nr == SYS_recvfrom ? args[3] : 0;
 }
 
+/* True for /dev/zero, /dev/full, /dev/random and /dev/urandom. */
+static bool is_endless(pid_t tid, uint64_t fd)
+{
+	struct statx st;
+
+	return get_type(tid, fd, &st) && S_ISCHR(st.stx_mode) && st.stx_rdev_major == MEM_MAJOR &&
+	       (st.stx_rdev_minor == 5 || (st.stx_rdev_minor >= 7 && st.stx_rdev_minor <= 9));
+}
+
 bool short_write_is_possible(pid_t tid, uint64_t nr, const uint64_t *args)
 {
 	const uint64_t flags = flags_of(nr, args);
@@ -77,6 +86,8 @@ bool short_write_is_possible(pid_t tid, uint64_t nr, const uint64_t *args)
 				(flags & (MSG_WAITALL | MSG_PEEK | MSG_ERRQUEUE)) == MSG_WAITALL;
 	struct statx st;
 
+	if (nr == SYS_read)
+		return is_endless(tid, args[0]);
 	if (!(writes || awaits_all) || flags & (MSG_DONTWAIT | MSG_OOB) ||
 	    !get_type(tid, args[0], &st))
 		return false;
@@ -254,7 +265,7 @@ static bool resume_in_poll(pid_t tid, struct user_regs_struct *r, struct frame *
 
 	if (!get_type(tid, r->rdi, &st))
 		return false;
-	f->wait.events = f->nr == SYS_recvfrom ? POLLIN | POLLHUP : POLLOUT;
+	f->wait.events = f->nr == SYS_recvfrom || f->nr == SYS_read ? POLLIN | POLLHUP : POLLOUT;
 	/* If its reader leaves, only a pipe sends SIGPIPE for a write that has made progress. */
 	if (S_ISFIFO(st.stx_mode))
 		f->wait.events |= POLLERR;

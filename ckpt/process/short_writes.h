@@ -3,7 +3,7 @@
  * Lets a write(), writev(), send() or sendmsg() go on that a freeze has cut short. Linux ends such
  * a call if it waits at a pipe, socket or terminal and has written a part. Programs that handle no
  * signal need not expect that, and some drop the rest, such as "python3 -u". The same holds for
- * recv() with MSG_WAITALL.
+ * recv() with MSG_WAITALL, and for a long read() of /dev/zero or /dev/urandom, as in dd.
  *
  * The thread writes the rest from a few instructions, which add up the results. They lie in the
  * padding behind glibc's code, or else in a page of their own, for which the job must be thawed.

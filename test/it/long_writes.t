@@ -183,6 +183,17 @@ while select.select([far], [], [], 0)[0]: pass" "near.send(b'two'); near.close()
 }
 try "recv() with MSG_WAITALL still waits for all" whole_message
 
+endless_input() {
+	start '-n n1' "import os; zero = os.open('/dev/zero', os.O_RDONLY)
+if not os.fork():
+    while not os.path.exists('end'): assert len(os.read(zero, 32 << 20)) == 32 << 20
+    os._exit(0)" "open('end', 'w'); print(os.wait()[1])"
+	here sh -ec "for i in 1 2 3 4 5; do mosixctl freeze $job; mosixctl continue $job; done"
+	job_move "$name" n2
+	ends_with 1 0
+}
+try "a long read() of /dev/zero stays whole" endless_input
+
 full_terminal() { # WRITTEN-END DATA READ-END
 	start '-n n1' "import os, termios; near, far = os.openpty()
 modes = termios.tcgetattr(far); modes[3] &= ~termios.ECHO; termios.tcsetattr(far, termios.TCSANOW, modes)
