@@ -368,7 +368,12 @@ The job ends with the program. Processes that the program leaves running are kil
 message, unless you give *--wait-all*. If the job was sent SIGTERM, they get it too, and have ten seconds to end.
 
 *mosix-run* passes signals on to the job, so Ctrl-C, *timeout*(1) and *nohup*(1) work. If *mosix-run* is
-killed or stopped, so is the job.
+killed or stopped, so is the job. SIGSTOP takes up to a second.
+
+After SIGKILL, the *wait*(2) for *mosix-run* returns only when the job is dead. If the job's node is silent, it
+returns within a few seconds. The job can then change no more files on other nodes, but it keeps its locks and its own
+connections for a while. The caller does not wait while mosixd is down at home, or if kernel.yama.ptrace_scope is 3.
+*timeout -s KILL* kills itself too, and so waits only with *--foreground*.
 
 Apptainer runs in any job. Rootless Podman runs in none, because *newuidmap*(1) gains no rights there.
 

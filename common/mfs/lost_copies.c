@@ -13,6 +13,8 @@
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
+#include "common/job_id.h"
+#include "common/number.h"
 
 #define TOP CONF_RUN "/lost-copies"
 #define TOP_ON_DISK CONF_STATE "/lost-copies"
@@ -20,7 +22,7 @@
 static atomic_bool has_changed;
 
 struct path {
-	char s[sizeof(TOP) + 24];
+	char s[sizeof(TOP) + 40];
 };
 
 static struct path directory_of(uint32_t node)
@@ -39,14 +41,27 @@ static struct path record_of(uint32_t node, uint32_t seq)
 	return p;
 }
 
-int lost_copy_add(uint32_t node, uint32_t seq)
+static struct path fence_of(uint32_t node, uint64_t job)
+{
+	struct path p;
+
+	snprintf(p.s, sizeof(p.s), TOP "/%u/%u.%u", node, jobid_home(job), jobid_seq(job));
+	return p;
+}
+
+static int add(uint32_t node, struct path record)
 {
 	(void)mkdir(TOP, 0700);
 	(void)mkdir(directory_of(node).s, 0700);
-	if (symlink("lost", record_of(node, seq).s) < 0)
+	if (symlink("lost", record.s) < 0)
 		return errno == EEXIST ? 0 : -errno;
 	has_changed = true;
 	return 0;
+}
+
+int lost_copy_add(uint32_t node, uint32_t seq)
+{
+	return add(node, record_of(node, seq));
 }
 
 bool lost_copy_exists(uint32_t node, uint32_t seq)
@@ -60,6 +75,47 @@ void lost_copy_remove(uint32_t node, uint32_t seq)
 {
 	if (unlink(record_of(node, seq).s) == 0)
 		has_changed = true;
+}
+
+int lost_copy_fence(uint32_t node, uint64_t job)
+{
+	return add(node, fence_of(node, job));
+}
+
+bool lost_copy_is_fenced(uint32_t node, uint64_t job)
+{
+	struct stat st;
+
+	return lstat(fence_of(node, job).s, &st) == 0;
+}
+
+void lost_copy_lift_fence(uint32_t node, uint64_t job)
+{
+	if (unlink(fence_of(node, job).s) == 0)
+		has_changed = true;
+}
+
+void lost_copies_each_fence(uint32_t home, void (*visit)(void *arg, uint32_t node, uint64_t job),
+			    void *arg)
+{
+	_cleanup_dir_ DIR *nodes = NULL;
+
+	if (fd_opendir(AT_FDCWD, TOP, &nodes) < 0)
+		return;
+	for (const struct dirent *n; (n = readdir(nodes));) {
+		_cleanup_dir_ DIR *records = NULL;
+
+		if (n->d_name[0] == '.' || fd_opendir(dirfd(nodes), n->d_name, &records) < 0)
+			continue;
+		for (const struct dirent *e; (e = readdir(records));) {
+			const char *rest = e->d_name;
+			uint64_t number;
+
+			if (number_take(&rest, 10, &number) && number == home && *rest == '.')
+				visit(arg, (uint32_t)number_after(n->d_name, "", 10),
+				      jobid_make(home, (uint32_t)number_after(rest, ".", 10)));
+		}
+	}
 }
 
 void lost_copies_forget(uint32_t node, int64_t age_ms)

@@ -21,6 +21,16 @@ void lost_copy_remove(uint32_t node, uint32_t seq);
 /* Removes the records of that node that are older than @age_ms. */
 void lost_copies_forget(uint32_t node, int64_t age_ms);
 
+/*
+ * A fence is a record that every node has, of a @job of any home (daemon/home/fences.h). It returns
+ * 0 or a negative errno.
+ */
+int lost_copy_fence(uint32_t node, uint64_t job);
+bool lost_copy_is_fenced(uint32_t node, uint64_t job);
+void lost_copy_lift_fence(uint32_t node, uint64_t job);
+void lost_copies_each_fence(uint32_t home, void (*visit)(void *arg, uint32_t node, uint64_t job),
+			    void *arg);
+
 /* Takes the records from the disk unless /run has them. Call it first, at mosixd's start. */
 void lost_copies_load(void);
 bool lost_copies_are_saved(void);

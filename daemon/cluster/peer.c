@@ -38,6 +38,7 @@
 #define OWN_PROTOCOL TEST_NUMBER("peer/protocol", MOSIX_PROTOCOL)
 #define PEER_IDENTITY "peer"
 #define HELLO_SECONDS 5.0
+#define QUIET_MS 1200 /* even on a busy node, the kernel acknowledges each Ping */
 #define STALLED_SECONDS 2
 #define SILENT_SECONDS 5
 #define QUEUE_MAX (64u << 20)
@@ -141,6 +142,17 @@ const struct peer_clocks *peer_clocks(const struct peer *p)
 bool peer_is_stalled(const struct peer *p)
 {
 	return p->stalled;
+}
+
+bool peer_is_silent(const struct peer *p)
+{
+	struct tcp_info tcp;
+	socklen_t len = sizeof(tcp);
+
+	if (p->stalled)
+		return true;
+	return getsockopt(chan_fd(p->conn->chan), IPPROTO_TCP, TCP_INFO, &tcp, &len) == 0 &&
+	       MIN(tcp.tcpi_last_ack_recv, tcp.tcpi_last_data_recv) >= QUIET_MS;
 }
 
 unsigned int peer_count_waiting(struct mosixd *d, struct in_addr addr, unsigned int *ret_all)

@@ -30,6 +30,8 @@ struct conn *peer_conn(struct peer *p);
 const struct peer_clocks *peer_clocks(const struct peer *p);
 /* Returns true from a missed Ping until both directions work again. */
 bool peer_is_stalled(const struct peer *p);
+/* The same, but sooner if not even the node's kernel answers. */
+bool peer_is_silent(const struct peer *p);
 /* Returns how many links with @addr are not up yet, and their total in *@ret_all. */
 unsigned int peer_count_waiting(struct mosixd *d, struct in_addr addr, unsigned int *ret_all);
 

@@ -19,6 +19,7 @@
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end.h"
 #include "daemon/home/ended/notices.h"
+#include "daemon/home/fences.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
@@ -316,17 +317,22 @@ bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r)
 	return true;
 }
 
-static void on_deputy_died(struct ev_loop *loop, struct ev_io *w, int revents)
+void job_note_dead_deputy(struct job *j)
 {
-	struct job *j = w->data;
-
-	ev_io_stop(loop, w);
+	ev_io_stop(j->d->loop, &j->deputy_died);
 	process_close(&j->deputy);
 	/* Its acknowledgement may still be unread; deputy_detach() follows the last frame. */
-	if (job_awaits_deputy(j) && j->client)
+	if (job_awaits_deputy(j) && j->client) {
 		(void)shutdown(client_fd(j->client), SHUT_RD);
-	else if (!job_release(j, NULL))
+	} else if (!job_release(j, NULL)) {
+		fences_watch(j);
 		job_kill(j, "its deputy (mosix-run) has died");
+	}
+}
+
+static void on_deputy_died(struct ev_loop *loop, struct ev_io *w, int revents)
+{
+	job_note_dead_deputy(w->data);
 }
 
 void job_watch_deputy(struct job *j)

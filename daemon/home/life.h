@@ -43,5 +43,6 @@ void job_acknowledge_end(struct job *j, uint32_t node, uint32_t gen);
 bool job_stored(struct mosixd *d, uint64_t job, unsigned int writes, int r);
 /* Ends the job when its deputy dies. */
 void job_watch_deputy(struct job *j);
+void job_note_dead_deputy(struct job *j);
 
 #endif

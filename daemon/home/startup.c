@@ -10,6 +10,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/base/process.h"
 #include "daemon/base/storage/journal.h"
+#include "daemon/home/deputy/holds.h"
 #include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/job_numbers.h"
@@ -35,6 +36,9 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 	jobs_search_tick(d);
 	HASH_ITER (hh, d->jobs->table, j, tmp) {
+		/* Another process may keep a dead deputy's connection open. */
+		if (hold_check(j, false))
+			job_note_dead_deputy(j);
 		job_send_signals(j);
 		job_forward_deputy_stop(j);
 		checkpoint_tick(j);
@@ -121,10 +125,11 @@ static void resume_after_restart(struct job *j)
 	    process_open_of_user(&p, j->deputy.pid, j->deputy.start, j->spec->uid) == 0) {
 		j->deputy = p;
 		job_watch_deputy(j);
-	} else if (j->deputy.pid || !j->spec->detach) {
+	} else if (j->deputy.pid) {
+		job_note_dead_deputy(j);
+	} else if (!j->spec->detach) {
 		if (!job_release(j, NULL))
-			job_kill(j, j->deputy.pid ? "its deputy (mosix-run) has died"
-						  : "it has no deputy");
+			job_kill(j, "it has no deputy");
 	} else if (job_has_ended(j)) {
 		job_archive_end(j);
 	} else {

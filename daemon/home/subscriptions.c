@@ -4,11 +4,13 @@
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy_requests.h"
+#include "daemon/home/deputy/holds.h"
 #include "daemon/home/deputy/input_relay.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end_waiters.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/family.h"
+#include "daemon/home/fences.h"
 #include "daemon/home/job_pids.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/jobs.h"
@@ -74,6 +76,8 @@ MESSAGE_HANDLER(kill_routing_on_done)
 MESSAGE_HANDLER(deputy_on_notice)
 MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
+MESSAGE_HANDLER(fences_on_list)
+MESSAGE_HANDLER(fences_on_ack)
 
 static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, call_jobs_on_start_result},
@@ -89,6 +93,8 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, call_deputy_on_notice},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},
+	{MOSIX__MSG_TYPE__MSG_FENCES, call_fences_on_list},
+	{MOSIX__MSG_TYPE__MSG_FENCES_ACK, call_fences_on_ack},
 	{0},
 };
 
@@ -106,8 +112,15 @@ static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
 	notices_job_loaded(j, record);
 }
 
+static void on_job_ending(struct job *j)
+{
+	hold_release(j);
+	tied_workers_job_measured(j);
+}
+
 static void on_job_dropped(struct job *j)
 {
+	hold_release(j);
 	job_search_end(j);
 	ways_job_dropped(j);
 	notices_job_dropped(j);
@@ -123,6 +136,7 @@ static void on_job_dropped(struct job *j)
 
 const struct subscriptions home_subscriptions = {
 	.messages = messages,
+	.link_up = fences_on_link_up,
 	.link_ready = former_job_on_link_ready,
 	.link_down = jobs_node_down,
 	.link_failed = jobs_link_failed,
@@ -132,7 +146,7 @@ const struct subscriptions home_subscriptions = {
 	.count_jobs = count_home_jobs,
 	.sampled = tied_workers_sampled,
 	.job_measured = tied_workers_job_measured,
-	.job_ending = tied_workers_job_measured,
+	.job_ending = on_job_ending,
 	.job_ended = family_restore_on_job_ended,
 	.describe_job = describe_job,
 	.job_loaded = on_job_loaded,

@@ -92,7 +92,8 @@ void mfs_hdr_pack(const struct mfs_hdr *h, uint8_t ret[MFS_HDR_SIZE])
 	pack_u32(&o, h->err);
 	pack_u32(&o, h->uid);
 	pack_u32(&o, h->gid);
-	pack_u32(&o, h->umask);
+	pack_u16(&o, h->umask);
+	pack_u16(&o, h->home);
 	pack_u64(&o, h->file);
 	pack_u64(&o, h->a);
 	pack_u64(&o, h->b);
@@ -113,7 +114,8 @@ int mfs_hdr_unpack(const uint8_t buf[MFS_HDR_SIZE], struct mfs_hdr *ret)
 	h.err = unpack_u32(&in);
 	h.uid = unpack_u32(&in);
 	h.gid = unpack_u32(&in);
-	h.umask = unpack_u32(&in);
+	h.umask = unpack_u16(&in);
+	h.home = unpack_u16(&in);
 	h.file = unpack_u64(&in);
 	h.a = unpack_u64(&in);
 	h.b = unpack_u64(&in);

@@ -291,10 +291,11 @@ struct mfs_hdr {
 	uint16_t op;
 	uint16_t flags;
 	uint64_t xid;
-	uint32_t err; /* replies: 0 or a positive errno; changes: the job's number at this node */
+	uint32_t err; /* replies: 0 or a positive errno; changes: the job's number at its home */
 	uint32_t uid; /* requests: the calling user */
 	uint32_t gid;
-	uint32_t umask;
+	uint16_t umask;
+	uint16_t home;      /* changes: that home, or 0 if it is the server's node */
 	uint64_t file;      /* number of an open file, chosen by the client */
 	uint64_t a, b, c;   /* see enum mfs_op; in replies, b and c: see enum mfs_grant */
 	struct mfs_fh node; /* the inode that the message is about, not a cluster node */

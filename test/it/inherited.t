@@ -218,16 +218,27 @@ named_timeout() {
 }
 try "a caller that is only named timeout may write to that file too" named_timeout
 
-killed_with_output() { # SIGN: "-" kills the whole process group, as timeout does
-	assert_match "$(script <<-SH
+killed_with_output() { # SIGN: "-" kills the whole process group
+	assert_eq "$(script <<-SH
 		echo 'echo \$\$ >pid; : >ready; while echo job; do sleep 0.02; done' >job
-		env --default-signal sh -c 'mosix-run true; setsid mosix-run -n n2 sh job; echo next' >log &
-		await ready; kill -KILL -- $1\$(cat pid); wait
+		env --default-signal sh -c 'mosix-run true; setsid mosix-run -n n2 sh job; echo next' >log 2>said &
+		await ready; kill -KILL -- $1\$(cat pid); wait; tail -n 1 log; grep mosix-run said || true
 	SH
-	)" '^[^:]*mosix-run: killed before its job, which may overwrite[^:]*$'
+	)" next
 }
-try "or if mosix-run is killed, so that its caller goes on in that file too early" killed_with_output ''
+try "the caller of a killed mosix-run goes on in that file after the job" killed_with_output ''
 try "even if it is killed with its process group" killed_with_output -
+
+killed_with_parent() {
+	assert_match "$(script <<-'SH'
+		echo 'echo $PPID >pid; : >ready; while echo job; do sleep 0.02; done' >job
+		env --default-signal sh -c 'mosix-run true; timeout 100 mosix-run -n n2 sh job; echo next' >log 2>said &
+		await ready; deputy=$(pgrep -P "$(<pid)"); kill -KILL "$(<pid)"; wait; kill -KILL "$deputy"
+		until grep -o 'killed before its job' said; do sleep 0.02; done
+	SH
+	)" '^killed before its job$'
+}
+try "the user is told if its parent is killed too, as by timeout -s KILL" killed_with_parent
 
 leftovers() {
 	assert_eq "$(script <<-'SH'

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/base/daemon_client.h"
+#include "cli/run/deputy/hold_thread.h"
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/net/message.h"
@@ -122,6 +123,8 @@ void connection_redial(struct connection *c)
 	hello.has_job = true;
 	hello.job = c->job;
 	hello.has_succeeds = hello.succeeds = c->is_heir;
+	hello.has_hold_thread = true;
+	hello.hold_thread = (uint32_t)hold_thread_start();
 	if (msg_send(c->daemon, MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO, &hello.base, -1) < 0)
 		control_lost(c);
 }

@@ -19,6 +19,7 @@
 #include "cli/run/command/find_program.h"
 #include "cli/run/command/home_shm.h"
 #include "cli/run/command/private_folders.h"
+#include "cli/run/deputy/hold_thread.h"
 #include "cli/run/script/script_list.h"
 #include "cli/run/user/signal_bit.h"
 #include "common/checkpoint/head.h"
@@ -383,6 +384,8 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 		set_automatic(&p, o->automatic);
 		set_file_fds(&p, ud);
 	}
+	p.start.has_hold_thread = !o->detach;
+	p.start.hold_thread = o->detach ? 0 : (uint32_t)hold_thread_start();
 	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, bundle);
 	return r < 0 ? start_request_error(r, e) : 0;
 }

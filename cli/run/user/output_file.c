@@ -36,13 +36,15 @@ struct output_file {
 	off_t end; /* the job's last offset, or -1 */
 };
 
-static _Noreturn void report_death(int deputy, int ready)
+static _Noreturn void report_death(int deputy, pid_t caller_pid, int ready)
 {
+	const int caller = pidfd_open(caller_pid, 0);
+
 	close(STDIN_FILENO);
 	close(STDOUT_FILENO);
 	close(ready);
 	witness_erase_command_line();
-	if (fd_poll(deputy, POLLIN, -1) > 0)
+	if (fd_poll(deputy, POLLIN, -1) > 0 && (caller < 0 || fd_poll(caller, POLLIN, 0) > 0))
 		dprintf(STDERR_FILENO, "mosix-run: killed before its job, which may overwrite what "
 				       "is written next to "
 				       "standard output; use >> or mosix-run --pipe-output\n");
@@ -54,6 +56,7 @@ static bool start_witness(struct output_file *f)
 {
 	_cleanup_fd_ int self = pidfd_open(getpid(), 0);
 	struct child_setup setup = {.name = "mosix-output", .own_session = true, .close_fds = true};
+	const pid_t caller = getppid();
 	sigset_t all, before;
 	int ready[2];
 
@@ -64,7 +67,7 @@ static bool start_witness(struct output_file *f)
 	sigfillset(&all);
 	sigprocmask(SIG_SETMASK, &all, &before);
 	if (child_fork(&setup, &f->witness) == 0)
-		report_death(self, ready[1]);
+		report_death(self, caller, ready[1]);
 	close(ready[1]);
 	(void)fd_poll(ready[0], POLLIN, -1);
 	close(ready[0]);

@@ -6,9 +6,9 @@
  *
  * Callers that share our offset wait for us, and go on where the job has stopped. Until then their
  * open file appends, so that they cannot overwrite the job's output even if the deputy is killed.
- * But the job outlives a killed deputy for a moment, and may overwrite what they append. Nothing
- * can hold them back ("timeout -s KILL" even kills itself), so a child of the deputy warns the
- * user.
+ * A killed deputy holds its parent back until the job is dead (cli/run/deputy/hold_thread.h). But
+ * "timeout -s KILL" kills itself too, and the job may overwrite what its caller then appends. So a
+ * child of the deputy warns the user if that parent has died first.
  *
  * The functions accept NULL.
  */

@@ -8,11 +8,13 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy/holds.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/ended/notices.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 
 void deputy_attach(struct job *j, struct client *c)
 {
@@ -25,6 +27,7 @@ void deputy_attach(struct job *j, struct client *c)
 	job_link_down(j);
 	j->client = c;
 	c->job = j;
+	hold_take(j, c);
 }
 
 void deputy_detach(struct job *j, struct client *c)
@@ -34,7 +37,11 @@ void deputy_detach(struct job *j, struct client *c)
 		return;
 	j->client = NULL;
 	job_link_down(j);
-	if (job_awaits_deputy(j) && j->deputy.pidfd < 0 && !j->d->stopping)
+	if (j->d->stopping)
+		hold_release(j);
+	else if (hold_check(j, true))
+		job_note_dead_deputy(j);
+	else if (job_awaits_deputy(j) && j->deputy.pidfd < 0)
 		job_release(j, NULL);
 }
 

@@ -112,6 +112,7 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 	m = msg_unpack(&mosix__deputy_hello__descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
+	c->hold_thread = (pid_t)m->hold_thread;
 	if (m->succeeds)
 		take_successor(c);
 	j = find_deputy_job(c, m->job);
@@ -146,6 +147,7 @@ static int on_start(struct client *c, const struct chan_frame *f)
 	/* A connection whose frame waits does not notice its end. */
 	if (m->spec && job_awaits_number(c->d, m->spec))
 		return process_has_ended(&c->process) ? -ECONNRESET : CONN_FRAME_LATER;
+	c->hold_thread = (pid_t)m->hold_thread;
 	bundle = chan_take_fd(c->conn->chan);
 	if (m->spec && m->spec->queue)
 		PUBLISH(c->d, job_submitted, c, m, &bundle);

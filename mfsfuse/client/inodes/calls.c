@@ -34,7 +34,8 @@ struct call *call_new_internal(struct peer *p, enum mfs_op op, const struct mfs_
 
 static void name_job(struct call *c, uint64_t job)
 {
-	c->h.err = jobid_home(job) == c->peer->number ? jobid_seq(job) : 0;
+	c->h.err = jobid_seq(job);
+	c->h.home = jobid_home(job) == c->peer->number ? 0 : (uint16_t)jobid_home(job);
 }
 
 struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t room)
@@ -55,7 +56,7 @@ struct call *call_new(fuse_req_t req, enum mfs_op op, struct inode *i, size_t ro
 		c->pid = ctx->pid;
 		c->h.uid = ctx->uid;
 		c->h.gid = ctx->gid;
-		c->h.umask = ctx->umask;
+		c->h.umask = (uint16_t)ctx->umask;
 		c->h.xid = request_number();
 		if (mfs_op_is_change(op))
 			name_job(c, caller_job(c->pid));
@@ -125,6 +126,7 @@ struct call *call_again(struct call *c)
 	n->h.uid = c->h.uid;
 	n->h.gid = c->h.gid;
 	n->h.err = c->h.err;
+	n->h.home = c->h.home;
 	n->pid = c->pid;
 	n->req = c->req;
 	c->req = NULL;

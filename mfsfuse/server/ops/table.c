@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "common/job_id.h"
 #include "common/mfs/lost_copies.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
@@ -124,6 +125,10 @@ static int check_copy(const struct request *rq)
 {
 	if (!mfs_op_is_change(rq->h.op) || !rq->h.err)
 		return 0;
+	if (rq->h.home)
+		return lost_copy_is_fenced(rq->s->node, jobid_make(rq->h.home, rq->h.err))
+			       ? -ECANCELED
+			       : 0;
 	return lost_copy_exists(rq->s->node, rq->h.err) ? -ECANCELED : 0;
 }
 
@@ -162,7 +167,7 @@ int request_run(struct request *rq, struct reply *rp)
 	else
 		credentials_raise();
 	if (mfs_op_is_change(rq->h.op))
-		watch_work_for(rq->h.err);
+		watch_work_for(rq->h.home ? 0 : rq->h.err);
 	r = is_needless_reopen(rq) ? -EEXIST : exports_check(rq);
 	if (r == 0)
 		r = check_copy(rq);

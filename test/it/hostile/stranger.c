@@ -255,6 +255,7 @@ static void expect_end(struct chan *c, const char *who, unsigned int number)
 	while ((r = chan_recv(c, &f, STEP_MS)) > 0)
 		if (f.type > MOSIX__MSG_TYPE__MSG_PING &&
 		    f.type != MOSIX__MSG_TYPE__MSG_GUEST_LIST &&
+		    f.type != MOSIX__MSG_TYPE__MSG_FENCES &&
 		    f.type != MOSIX__MSG_TYPE__MSG_MOUNT_RULES)
 			die("%s %u was answered by %s", who, number, message_name(f.type));
 	if (r == -ETIMEDOUT)

@@ -349,7 +349,8 @@ static size_t wild_request(uint8_t *buf)
 
 	h.flags = (uint16_t)(random_below(8) ? 0 : random_below(4));
 	h.xid = random_below(30);
-	h.umask = (uint32_t)wild_number();
+	h.umask = (uint16_t)wild_number();
+	h.home = (uint16_t)wild_number();
 	h.file = random_below(6);
 	h.a = wild_number();
 	h.b = random_below(4) ? random_below(5000) : wild_number();

@@ -1,0 +1,154 @@
+#!/bin/bash
+# Checks that nobody can reap a killed deputy while its job can still act (daemon/home/deputy/holds.h).
+# everyday: a killed mosix-run or deputy outlasts its job; a silent node's copy is fenced; mosixd dies meanwhile
+# shellcheck disable=SC2016
+# shellcheck source=test/it/lib.sh
+. "${0%/*}/lib.sh"
+lab_need 3
+. "$test_dir/queue.sh"
+unbalanced
+
+step() { try "$1" afresh_and "$2"; }
+has_no_guest() { [ -z "$(lab sh "$1" ls /run/mosix/guests)" ]; }
+
+# play [ARGUMENT...]: runs the Python on standard input after these definitions
+play() {
+	here timeout 200 python3 -c 'import atexit, fcntl, os, signal, subprocess, sys, time
+def until(condition):
+    end = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < end
+        time.sleep(0.01)
+def start(*command):
+    if os.path.exists("ready"): os.unlink("ready")
+    p = subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True)
+    atexit.register(p.kill)
+    until(lambda: os.path.exists("ready"))
+    return p
+def is_held(p): return any("\nState:\tZ" in open(f"/proc/{p.pid}/task/{t}/status").read()
+                           for t in os.listdir(f"/proc/{p.pid}/task"))
+def lock_state():
+    try: fcntl.flock(open("lock"), fcntl.LOCK_EX | fcntl.LOCK_NB); return "free"
+    except BlockingIOError: return "taken"
+locker = "flock", "lock", "sh", "-c", "cat /proc/mounts >mounts; : >ready; exec sleep 1000"
+'"$(cat)" "$@" </dev/null
+}
+
+locks_are_free() {
+	assert_eq "$(play <<-'PY' | xargs
+		for node in "home", "n2":
+		    for kill in os.kill, os.killpg:
+		        p = start("mosix-run", "-n", node, *locker)
+		        until(lambda: is_held(p))
+		        kill(p.pid, signal.SIGKILL)
+		        print(p.wait(), lock_state())
+	PY
+	)" "-9 free -9 free -9 free -9 free"
+}
+step "the job has no lock when its killed mosix-run is reaped" locks_are_free
+
+# The tether does not see a signal that is sent through a pidfd.
+deputy_of_family() {
+	assert_eq "$(play <<-'PY'
+		if len(sys.argv) == 1:
+		    itself = open("/proc/self/cmdline").read().split("\0")[:-1]
+		    os.execvp("mosix-run", ["mosix-run", "--on", "n2", "--send", "flock", *itself, "inside"])
+		p = start(*locker)
+		until(lambda: is_held(p))
+		signal.pidfd_send_signal(os.pidfd_open(p.pid), signal.SIGKILL)
+		print(p.wait(), lock_state())
+	PY
+	)" "-9 free"
+}
+step "nor has a child when its killed deputy is reaped" deputy_of_family
+
+whole_family() {
+	assert_eq "$(play <<-'PY'
+		p = start("mosix-run", "--on", "n2", "--send", "flock", "sh", "-c", '"$@"; :', "sh", *locker)
+		assert " / fuse" in open("mounts").read()
+		p.kill()
+		print(p.wait(), lock_state())
+	PY
+	)" "-9 free"
+}
+step "or when the mosix-run of its family is" whole_family
+
+under_tracers() {
+	assert_eq "$(play <<-'PY' | xargs
+		p = start("strace", "-Df", "-o", "/dev/null", "mosix-run", "-n", "n2", *locker)
+		until(lambda: is_held(p))
+		p.kill()
+		print(p.wait(), lock_state())
+		p = start("mosix-run", "-n", "n2", *locker)
+		until(lambda: is_held(p))
+		os.environ["DEBUGINFOD_URLS"] = ""
+		yama = "/proc/sys/kernel/yama/ptrace_scope"
+		if not os.path.exists(yama) or int(open(yama).read()) == 0:
+		    subprocess.run(["gdb", "-readnever", "-batch", "-p", str(p.pid), "-ex", "info registers rip"],
+		                   check=True, capture_output=True)
+		p.kill()
+		print(p.wait(), lock_state())
+	PY
+	)" "-9 free -9 free"
+}
+step "that holds under strace, and after a visit of gdb" under_tracers
+
+silent_node() {
+	local third=/home/alice/third caller
+	lab sh n1 sh -c 'mkdir -p /mfs; mountpoint -q /mfs || mount -t mfs mosix /mfs'
+	on_exit 'lab net n2 heal; lab sh n1 umount -l /mfs; lab sh n3 rm -f /home/alice/third'
+	play own /mfs/n3$third <<-'PY' &
+		writer = 'while :; do echo old >"$0"; [ "$told" ] || : >ready; told=1; sleep 0.05; done 2>/dev/null'
+		jobs = [start("mosix-run", "-n", "n2", "sh", "-c", writer, name) for name in sys.argv[1:]]
+		until(lambda: all(map(is_held, jobs)))
+		open("running", "w").close()
+		until(lambda: os.path.exists("cut"))
+		for p in jobs: p.kill()
+		for p in jobs: p.wait()
+	PY
+	caller=$!
+	wait_for 30 here test -e running
+	lab net n2 cut
+	here touch cut
+	wait $caller
+	here sh -c 'echo new >own'
+	lab sh -u alice n3 sh -c "echo new >$third"
+	lab net n2 heal
+	wait_for 60 has_no_guest n2
+	assert_eq "$(here cat own)" new "home's file"
+	assert_eq "$(lab sh n3 cat $third)" new "the third node's file"
+	wait_for 30 no_link_down
+	assert_eq "$(here mosix-run -n n2 sh -c "echo next >/mfs/n3$third; cat /mfs/n3$third")" next "another job's write"
+}
+step "a job that is killed during a cut changes no file afterwards" silent_node
+
+home_dies() {
+	local caller
+	play >"$test_tmp/out" <<-'PY' &
+		first = start("mosix-run", "-n", "n2", "sh", "-c", ": >ready; exec sleep 1000")
+		second = start("mosix-run", "-n", "n2", *locker)
+		until(lambda: is_held(first) and is_held(second))
+		open("running", "w").close()
+		until(lambda: os.path.exists("stopped"))
+		first.kill()
+		until(lambda: "\nState:\tZ" in open(f"/proc/{first.pid}/status").read())
+		print(first.poll())
+		open("killed", "w").close()
+		print(first.wait())
+		until(lambda: os.path.exists("back") and is_held(second))
+		second.kill()
+		print(second.wait(), lock_state())
+	PY
+	caller=$!
+	wait_for 30 here test -e running
+	lab sh n1 systemctl kill --kill-whom=main -s STOP mosixd
+	on_exit 'lab sh n1 systemctl kill --kill-whom=main -s CONT mosixd'
+	here touch stopped
+	wait_for 30 here test -e killed
+	lab sh n1 systemctl kill --kill-whom=main -s KILL mosixd
+	wait_for 30 here mosix-run -n n2 true
+	here touch back
+	wait $caller
+	assert_eq "$(xargs <"$test_tmp/out")" "None -9 -9 free"
+}
+step "the death of mosixd frees a caller, and the next mosixd holds the other deputies" home_dies
