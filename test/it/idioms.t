@@ -2,7 +2,7 @@
 # Compares generated programs in bash and Python with and without MOSIX (idioms/run.py).
 # IDIOMS='--kinds kill/away --seed 7' repeats a program that has failed. IDIOMS="--kinds * --programs 200" also draws the
 # kinds that are known to differ.
-# everyday: programs that share files, pipes, locks and signals give the plain run's result with --spread
+# everyday: programs that share files, pipes, locks and signals give the plain run's result as jobs and with --spread
 # campaign: 2,000 such programs; programs of all kinds that are not known to differ, also without real-time threads
 # time limit: 3600 s
 # shellcheck source=test/it/lib.sh
@@ -25,8 +25,10 @@ if [ -n "${IDIOMS:-}" ]; then
 fi
 
 try "generated programs give the same result with --spread" compare --kinds family/spread --programs 16
+try "so do callers with their jobs" \
+	compare --kinds after-change/away,long-write/moved,terminal/moved --seed 3 --programs 3
 campaign || exit 0
-try "so do further ones" compare --kinds family/spread --seed 17 --programs 1984
+try "further programs give the same result with --spread" compare --kinds family/spread --seed 17 --programs 1984
 try "programs of all kinds give the same result" compare --seed 2001 --programs 1000
 
 # A kernel that schedules real-time threads by control group gives none to a node with a CPU limit.

@@ -12,6 +12,7 @@ import itertools
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -22,7 +23,7 @@ import time
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
-from draw import KINDS, TOPICS, draw, smaller, walk
+from draw import KINDS, draw, smaller, walk
 from expand import expand
 from render import HELPERS, PROBES, render
 
@@ -33,7 +34,13 @@ MOVE_CHANCE = 0.05  # in each 20 ms
 SETTINGS = {"plain": ("", ""), "spread": (f"mosix-run --spread --on {','.join(NODES[1:])} --send far-*", ""),
             "home": ("", "mosix-run -n n1"), "away": ("", "mosix-run -n n2"), "moved": ("", "mosix-run -n n1")}
 # These kinds are known to differ, so only --kinds draws them.
-FAULTY = [f"{topic}/*" for topic in TOPICS if topic != "family"]
+FAULTY = ["streams/*", "reread/home", "reread/moved", "inspect/*", "readers/*", "growing/home", "growing/away",
+          "growing/moved", "pipe/away", "pipe/moved", "pipe/spread", "after-output/home", "after-output/away",
+          "after-output/moved", "after-socket/away", "after-socket/moved", "after-socket/spread", "after-event/*",
+          "after-semaphore/*", "later-input/*", "input/*", "kill/*", "stop/*", "semaphore/*", "held/*", "alarm/spread",
+          "locked/spread"]
+# mosix-run says this if one of our moves has displaced one of its own.
+OWN_MOVE_NOTICE = re.compile(rb"mosix-run: .* waits at home .*: a user's move has taken precedence\n")
 HANGS = "it hangs"
 moves = []
 
@@ -111,6 +118,7 @@ def play(options, files, setting):
         mover.start()
         try:
             output, errors = process.communicate(timeout=options.patience)
+            errors = OWN_MOVE_NOTICE.sub(b"", errors)
             result = [f"status {process.returncode}"] + summary("output", output) + summary("errors", errors)
         except subprocess.TimeoutExpired:
             end_session(process.pid)
