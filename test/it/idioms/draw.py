@@ -75,7 +75,8 @@ TOPICS = {
         "source": ["pipe", "pipe", "file"], "by": ["poll", "select", "FIONREAD", "fstat", "read"],
         "size": [2, 3000, 60000], "is_shared": [False, True]}}),
     # A job is as dead, or as stopped, as it seems.
-    "kill": Topic(JOBS, {"kill": 4, "trap": 1, "timeout": 1}, choices={"kill": {"signal": FATAL + ["KILL"] * 5}}),
+    "kill": Topic(JOBS, {"kill": 4, "timeout": 1}, choices={"kill": {"signal": FATAL + ["KILL"] * 5}}),
+    "trap": Topic(JOBS, {"trap": 1}),
     "stop": Topic(JOBS + SPREAD, probes={"probes.stop": {"by": ["STOP", "TSTP"]}}),
     "semaphore": Topic(SPREAD, needs_forks=True, probes={
         "probes.semaphore_count": {"workers": [1, 2]}, "probes.semaphore_kill": {"by": ["TERM", "KILL"]}}),
