@@ -28,6 +28,7 @@ file on another file system.
 
 *Output.* Away from home, a job's output arrives before its later changes to files. So does what it sends through
 connections within its home. A change waits for that up to one second, so that a full pipe cannot stop the job.
+A program that has the job's output file open already, such as *tail -f*, may see a line a moment late.
 
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to
 1 MiB. Give that flag to *open*(2), not to *fcntl*(2).

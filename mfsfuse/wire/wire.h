@@ -266,6 +266,8 @@ enum mfs_flag {
 	MFS_FLAG_WANTS_ALONE = 4096,
 	/* The reply to a WRITE: another append may have come between its parts. */
 	MFS_FLAG_TORN = 8192,
+	/* With WANTS_WRITES: it is a job's output, which its deputy and callers keep open. */
+	MFS_FLAG_OUTPUT = 16384,
 };
 
 enum mfs_fh_kind {

@@ -259,6 +259,22 @@ own_log() {
 }
 try "a job away from home finds all its output in its log" own_log
 
+early_writes() { lab sh n2 mosixctl mfs --json | awk '/early_writes/ { sum += $2 } END { print sum + 0 }'; }
+early_writes_exceed() { [ "$(early_writes)" -gt "$1" ]; }
+early_output() {
+	needs_fail_points
+	trap 'lab sh n2 rm -f /run/mosix-fail/mfs.burst-ms' EXIT
+	test_number mfs/burst-ms 60000 n2
+	local before
+	before=$(early_writes)
+	gives same <<-'SH'
+		sh -c 'echo 0; mosix-run -n n2 sh -c "for i in \$(seq 500); do echo \$i; done"; echo 501' >log
+		seq 0 501 | cmp - log && echo same
+	SH
+	wait_for 20 early_writes_exceed $((before + 100))
+}
+try "a job need not wait for each line of an output file that its caller keeps open" early_output
+
 full_pipe() {
 	gives 1000000 <<-'SH'
 		mosix-run -n n2 bash -c 'head -c 200000 /dev/zero; head -c 800000 /dev/zero & for i in {1..400}; do : >file; done; : >written; wait' |

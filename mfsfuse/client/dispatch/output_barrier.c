@@ -142,6 +142,13 @@ static bool is_output_file(struct copy_id id, uint64_t node)
 	return false;
 }
 
+bool output_barrier_is_output_file(pid_t pid, uint64_t node)
+{
+	const struct copy_id id = copy_of(pid);
+
+	return id.job && is_output_file(id, node);
+}
+
 /* ------------------------------------------------------------------ waiting */
 
 static void await_guest(struct task *task)

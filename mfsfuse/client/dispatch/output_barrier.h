@@ -27,6 +27,8 @@ bool output_barrier_put_aside(const struct fuse_in_header *h, size_t len, uint64
  * in another thread, which then has the caller's current request.
  */
 void output_barrier_hold_unlock(pid_t pid, uid_t uid, void (*go_on)(void *arg), void *arg);
+/* True if the job of @pid has inherited this inode as an output. */
+bool output_barrier_is_output_file(pid_t pid, uint64_t node);
 /* Forgets the copies that have been quiet since the last call. Call it about once a second. */
 void output_barrier_expire(void);
 

@@ -10,6 +10,7 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/client/dispatch/job_usage.h"
 #include "mfsfuse/client/dispatch/local_opens.h"
+#include "mfsfuse/client/dispatch/output_barrier.h"
 #include "mfsfuse/client/dispatch/sending.h"
 #include "mfsfuse/client/inodes/write_errors.h"
 #include "mfsfuse/client/write_back/queue.h"
@@ -72,6 +73,8 @@ void early_write_send(struct call *c, int flags, call_fn *done)
 	struct peer *p = c->peer;
 	fuse_req_t req;
 
+	if (output_barrier_is_output_file(pid, c->inode->id))
+		c->h.flags |= MFS_FLAG_OUTPUT;
 	if (!prepare_entry(c, flags)) {
 		local_call(c, done);
 		return;

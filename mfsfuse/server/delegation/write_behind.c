@@ -186,7 +186,7 @@ static struct hold *begin_writes(const struct request *rq, const struct mfs_fh *
 	if (mounts_find_fd(fd, &mount) < 0 || object_key(fd, &key) < 0 ||
 	    !is_free_for_writes(&key, h) || !gate_watch(&gate, fd))
 		return NULL;
-	if (!lease_is_alone(fd))
+	if (!(rq->h.flags & MFS_FLAG_OUTPUT) && !lease_is_alone(fd))
 		h = NULL;
 	else if (!h)
 		h = hold_new(rq->s, fh, &key, mount.device, false);
