@@ -418,7 +418,7 @@ static struct pollfd want_stream(struct deputy *d, unsigned int stream)
 		return (struct pollfd){has_ended ? -1 : terminal_want_keys(d->terminal), POLLIN, 0};
 	if (link_is_input(stream))
 		return (struct pollfd){inputs_want(d->inputs, stream, has_ended), POLLIN, 0};
-	return (struct pollfd){outputs_want(d->outputs, stream), POLLOUT, 0};
+	return outputs_want(d->outputs, stream);
 }
 
 static void serve_stream(struct deputy *d, unsigned int stream, short events)
@@ -429,7 +429,7 @@ static void serve_stream(struct deputy *d, unsigned int stream, short events)
 	} else if (link_is_input(stream)) {
 		check(d, inputs_read(d->inputs, stream));
 	} else {
-		check(d, outputs_write(d->outputs, stream));
+		check(d, outputs_serve(d->outputs, stream));
 	}
 }
 

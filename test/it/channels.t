@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what a job finds in its input, and the order of what passes through its deputy.
-# everyday: a shared input file keeps its offset and kind
+# everyday: a shared input file keeps its offset and kind; pipes hold as much, and lose readers
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh
@@ -58,3 +58,42 @@ input_file() { # EXPRESSION RESULT
 try "a new program finds that a shared file on standard input is that file" input_file \
 	'os.fstat(0).st_size, os.path.samestat(os.fstat(0), os.stat(\"in\")), os.read(0, 2)' $'6 True b\'bc\' away\ndef'
 try "... and comes home to map it" input_file '__import__(\"mmap\").mmap(0, 0, prot=1)[:]' $'b\'abcdef\' home\nbcdef'
+
+# ------------------------------------------------------------------ output pipes
+
+unread_lines() {
+	gives 61248 <<-'SH'
+		cat >parent.py <<-'PY'
+		from work import *
+		job = subprocess.Popen(["mosix-run", "-n", "n2", "far", """
+		for group in range(29):
+		    os.write(1, bytes(33 * 64)); await_file(str(group))"""], stdout=subprocess.PIPE)
+		for group in range(29):
+		    while int.from_bytes(fcntl.ioctl(job.stdout, termios.FIONREAD, bytes(4)), "little") <= group * 33 * 64: time.sleep(0.01)
+		    mark(str(group))
+		job.wait(); print(len(job.stdout.read()))
+		PY
+		python3 parent.py
+	SH
+}
+try "a caller can wait for a job before it reads 60 KiB that have come in parts of half a page" unread_lines
+
+lost_reader() { gives ready <<<'echo ready >log; mosix-run -n n2 tail -f log | grep -m1 ready'; }
+try "a job that polls its output learns that the reader has gone" lost_reader
+
+lost_at_home() {
+	gives 'away 8' <<-'SH'
+		mosix-run -n n1 far 'print(flush=True); p = select.poll(); p.register(1, 0); p.poll(); mark("ready"); await_file("go")
+		print(where(), p.poll()[0][1], file=sys.stderr)' | read -r &
+		await ready; mosixctl migrate -q $(mosixctl ps -o job | tail -n 1) n2; : >go; wait
+	SH
+}
+try "... also at home, and can move then" lost_at_home
+
+next_reader() {
+	gives $'one\ntwo' <<-'SH'
+		mkfifo pipe; mosix-run -n n2 sh -c 'echo one; await go; echo ready >&2; await on; echo two' >pipe 2>said &
+		head -n 1 pipe; : >go; until [ -s said ]; do sleep 0.02; done; { : >on; cat; } <pipe; wait
+	SH
+}
+try "a named pipe can get another reader" next_reader

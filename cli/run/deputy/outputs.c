@@ -3,16 +3,19 @@
 #include "cli/run/deputy/outputs.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
 
 #include "cli/run/family/relayed_output.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
+#include "common/fd.h"
 
 /* How long we keep standard error for our own last words, after the job has closed it. */
 #define LAST_WORDS_MS 2000
@@ -26,6 +29,8 @@ struct outputs {
 
 	struct ufd *to[LINK_STREAM_END]; /* by stream; NULL: it is no output of this job */
 	bool is_unused[LINK_STREAM_END]; /* see Descriptor.unused */
+	bool is_enlarged[LINK_STREAM_END];
+	bool is_unwatched[LINK_STREAM_END]; /* only a write can tell whether it has a reader */
 	struct ufd tty_out, extra[LINK_STREAM_END - LINK_EXTRA];
 	struct ufd last_words;       /* standard error, which the job has closed … */
 	int64_t last_words_until_ms; /* … and when we close it too; 0 = not pending */
@@ -241,13 +246,52 @@ static ssize_t write_some(struct outputs *o, unsigned int stream, const uint8_t 
 	return ufd_write(to, data, to->is_pipe ? endpoint_next_write(o->ep, stream) : len);
 }
 
-int outputs_want(const struct outputs *o, unsigned int stream)
+/*
+ * Short writes fill a pipe's pages, but our joined ones may fill only half of each. The reader may
+ * count on the whole size, and wait for the job's end before it reads.
+ */
+static void enlarge_if_full(struct outputs *o, unsigned int stream)
 {
-	return pending_output(o, stream) ? o->to[stream]->io_fd : -1;
+	const struct ufd *to = o->to[stream];
+	int size, waiting;
+
+	if (!to->is_pipe || o->is_enlarged[stream] || fd_poll(to->fd, POLLOUT, 0))
+		return;
+	size = fcntl(to->fd, F_GETPIPE_SZ);
+	if (ioctl(to->fd, FIONREAD, &waiting) < 0 || waiting >= size)
+		return;
+	o->is_enlarged[stream] = true;
+	(void)fcntl(to->fd, F_SETPIPE_SZ, 2 * (unsigned long)size);
+}
+
+struct pollfd outputs_want(struct outputs *o, unsigned int stream)
+{
+	const struct ufd *to = o->to[stream];
+
+	if (pending_output(o, stream)) {
+		enlarge_if_full(o, stream);
+		return (struct pollfd){.fd = to->io_fd, .events = POLLOUT};
+	}
+	if (!to || o->is_unwatched[stream] || (!to->is_pipe && to->way != UFD_NOWAIT))
+		return (struct pollfd){.fd = -1};
+	return (struct pollfd){.fd = to->io_fd};
+}
+
+/* The job may poll its output, as tail -f does. But a named pipe can get a new reader. */
+static void note_hang_up(struct outputs *o, unsigned int stream)
+{
+	const struct ufd *to = o->to[stream];
+	const int events = fd_poll(to->fd, 0, 0);
+	char first = '/';
+
+	(void)!readlink(fd_link(to->fd).s, &first, 1);
+	o->is_unwatched[stream] = events;
+	if (first != '/' && events & (to->is_pipe ? POLLERR : POLLHUP))
+		output_failed(o, stream, -EPIPE);
 }
 
 /* Writes the pending output: all at once, or to a pipe piece by piece while it has room. */
-int outputs_write(struct outputs *o, unsigned int stream)
+static int write_pending(struct outputs *o, unsigned int stream)
 {
 	struct ufd *to = o->to[stream];
 	const uint8_t *data;
@@ -275,17 +319,26 @@ int outputs_write(struct outputs *o, unsigned int stream)
 	return 0;
 }
 
+int outputs_serve(struct outputs *o, unsigned int stream)
+{
+	if (pending_output(o, stream))
+		return write_pending(o, stream);
+	if (outputs_fd(o, stream) >= 0)
+		note_hang_up(o, stream);
+	return 0;
+}
+
 void outputs_flush(struct outputs *o)
 {
 	for (unsigned int s = 0; s < endpoint_stream_end(o->ep); s++) {
 		size_t len;
 
 		while ((len = pending_output(o, s)) > 0) {
-			struct pollfd p = {.fd = o->to[s]->io_fd, .events = POLLOUT};
+			struct pollfd p = outputs_want(o, s);
 
 			if (poll(&p, 1, 0) <= 0)
 				break;
-			(void)outputs_write(o, s); /* after the next poll() it fails again */
+			(void)write_pending(o, s); /* after the next poll() it fails again */
 			if (pending_output(o, s) == len)
 				break;
 		}

@@ -6,6 +6,7 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_OUTPUTS_H
 #define MOSIX_CLI_RUN_DEPUTY_OUTPUTS_H
 
+#include <poll.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -40,10 +41,10 @@ bool outputs_are_idle(const struct outputs *o);
 /* Returns true if all of the job's output is delivered, up to the end of each stream. */
 bool outputs_are_delivered(const struct outputs *o);
 
-/* Returns the descriptor to poll before outputs_write(), or -1. */
-int outputs_want(const struct outputs *o, unsigned int stream);
+/* Returns what to poll before outputs_serve(): room for output, or the loss of its reader. */
+struct pollfd outputs_want(struct outputs *o, unsigned int stream);
 /* Returns 0, or -EMFILE if the job must not use @stream (Descriptor.unused). */
-int outputs_write(struct outputs *o, unsigned int stream);
+int outputs_serve(struct outputs *o, unsigned int stream);
 /* Writes as much received output as possible without blocking. */
 void outputs_flush(struct outputs *o);
 /* Closes the outputs that have reached their end. Returns true if it closed any. */
