@@ -285,6 +285,8 @@ static void obey(struct deputy *d, const struct link_frame *f)
 		outputs_note_offset(d->outputs, le_get64(f->data));
 	else if (kind == LINK_OFFSET)
 		inputs_note_offset(d->inputs, f->arg, le_get64(f->data));
+	else if (kind == LINK_FLUSH)
+		outputs_note_flush(d->outputs, f->arg, le_get64(f->data));
 	else if (kind == LINK_KEYS)
 		terminal_note_unread(d->terminal, f);
 	else if (d->child_job)
@@ -302,6 +304,14 @@ static void obey(struct deputy *d, const struct link_frame *f)
 	}
 }
 
+/* A job's signal waits for its earlier output, but the reader of a full pipe may wait for it. */
+static bool is_held(struct deputy *d, const struct link_frame *f)
+{
+	if (d->child_job)
+		return child_job_holds(d->child_job, f);
+	return f->kind == LINK_KILL && outputs_can_catch_up(d->outputs);
+}
+
 /* Handles the messages, and what has become due. Returns true if there was any work. */
 static bool run_control(struct deputy *d)
 {
@@ -314,8 +324,7 @@ static bool run_control(struct deputy *d)
 		child_job_post(d->child_job);
 	if (endpoint_control_is_finished(d->ep) && endpoint_is_flushed(d->ep, LINK_TTY_IN))
 		parking_note_delivered(d->parking);
-	while (endpoint_control_next(d->ep, &f) &&
-	       !(d->child_job && child_job_holds(d->child_job, &f))) {
+	while (endpoint_control_next(d->ep, &f) && !is_held(d, &f)) {
 		obey(d, &f);
 		any = true;
 	}
@@ -348,8 +357,8 @@ static int poll_timeout(const struct deputy *d)
 
 	if (carrier_has_work(d->carrier))
 		return 0;
-	if (d->child_job && endpoint_control_next(d->ep, &held))
-		at = now + (child_job_has_new_want(d->child_job) ? 0 : TICK_MS);
+	if (endpoint_control_next(d->ep, &held))
+		at = now + (d->child_job && child_job_has_new_want(d->child_job) ? 0 : TICK_MS);
 	at = earlier(at, connection_redial_ms(d->connection));
 	at = earlier(at, job_control_deadline_ms(d->job_control));
 	at = earlier(at, signals_deadline_ms(d->signals));
@@ -385,6 +394,8 @@ static void process_pending(struct deputy *d)
 	if (!home_news(d->home)->has_ended)
 		terminal_update(d->terminal);
 	do {
+		if (endpoint_control_is_unsent(d->ep) && !home_news(d->home)->has_ended)
+			check(d, inputs_read_waiting(d->inputs));
 		home_exchange(d->home);
 		inputs_settle(d->inputs);
 		again = outputs_close_ended(d->outputs);

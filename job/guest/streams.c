@@ -16,6 +16,7 @@
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/system/cgroup.h"
+#include "common/system/proc.h"
 #include "job/container/pipe_pieces.h"
 #include "job/container/terminal.h"
 #include "job/guest/event_loop.h"
@@ -29,6 +30,8 @@
 #define UNREAD_LAST_SECONDS 0.25
 /* A job that has read a whole window reads in bulk, and gets one acknowledgement for this much. */
 #define BULK_ACK_BYTES (LINK_WINDOW / 2)
+#define SIGNAL_TRIES 5000
+#define SIGNAL_USEC 200
 
 struct input {
 	bool write_waits; /* the job's pipe or terminal takes no more now */
@@ -59,7 +62,8 @@ struct streams {
 	uint64_t file_results;
 	unsigned int result_count;
 
-	bool must_tell; /* the deputy must get all control messages before the job's end */
+	bool has_signalled; /* since the last result, which must not overtake that signal */
+	bool must_tell;     /* the deputy must get all control messages before the job's end */
 
 	struct endpoint *ep;
 	struct lane *lane;
@@ -473,6 +477,8 @@ bool streams_is_finished(const struct streams *s)
 
 void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg)
 {
+	if (kind == LINK_STOPPED && job_copy_is_running(s->copy))
+		streams_take_output(s);
 	if (endpoint_control_put(s->ep, kind, (uint16_t)arg, NULL, 0) < 0)
 		log_warn("Job %s: cannot tell its deputy of a change in its first process",
 			 jobid_str(s->copy->job).s);
@@ -599,7 +605,7 @@ int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
 {
 	uint8_t body[sizeof(pid)];
 
-	if (s->copy->spec->automatic && sig && streams_flush(s) < 0)
+	if (sig && streams_flush(s) < 0)
 		return -ENOBUFS;
 	le_put(body, pid, sizeof(body));
 	return expect_result(s, endpoint_control_put(s->ep, LINK_KILL, sig, body, sizeof(body)),
@@ -636,11 +642,28 @@ int streams_tell_descendant(struct streams *s, uint32_t pid)
 	return endpoint_control_put(s->ep, LINK_DESCENDANT, 0, body, sizeof(body));
 }
 
+/* mosix-init runs from the moment when it is told of a signal until it has sent that. */
+static void await_signal(struct streams *s)
+{
+	struct proc_stat st;
+
+	for (int i = 0; i < SIGNAL_TRIES && proc_stat(s->copy->init, &st) == 0 && st.state == 'R';
+	     i++)
+		usleep(SIGNAL_USEC);
+	s->has_signalled = false;
+}
+
 void streams_take_messages(struct streams *s)
 {
 	struct link_frame f;
 
 	while (job_copy_is_running(s->copy) && endpoint_control_next(s->ep, &f)) {
+		for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+			if (is_input_pipe(s, i))
+				give_input(s, i);
+		if (f.kind == LINK_RESULT && s->has_signalled)
+			await_signal(s);
+		s->has_signalled |= f.kind == LINK_SIGNAL;
 		if (f.kind == LINK_SIGNAL)
 			s->handlers->on_signal(s->arg, f.arg & (uint16_t)~LINK_SIGNAL_GROUP,
 					       f.arg & LINK_SIGNAL_GROUP);
@@ -747,7 +770,8 @@ static void fill_path(struct streams *s)
 	struct link_frame f;
 
 	while (s->path_up && c && chan_queued(c) < PATH_QUEUE &&
-	       (endpoint_next_to_send(s->ep, &f) || lane_next_to_send(s->lane, &f))) {
+	       ((!lane_has_barrier(s->lane) && endpoint_next_to_send(s->ep, &f)) ||
+		lane_next_to_send(s->lane, &f))) {
 		link_frame_pack(s->copy->job, s->copy->gen, &f, head);
 		/* The next read reports a broken channel. */
 		if (chan_send_parts(c, MOSIX__MSG_TYPE__MSG_LINK, head, sizeof(head), f.data,

@@ -318,6 +318,11 @@ bool endpoint_control_is_finished(const struct endpoint *ep)
 	return ep->out.done == ep->out.last;
 }
 
+bool endpoint_control_is_unsent(const struct endpoint *ep)
+{
+	return ep->control_sent < ep->out.last;
+}
+
 /* ------------------------------------------------------------------------------ receiving */
 
 static int receive_data(struct endpoint *ep, const struct link_frame *f)
@@ -538,7 +543,7 @@ static bool has_news(const struct endpoint *ep)
 		if (o->sent < o->base + o->queue.len || (o->eof && !o->eof_sent && !o->eof_acked))
 			return true;
 	}
-	return ep->control_sent < ep->out.last;
+	return endpoint_control_is_unsent(ep);
 }
 
 static bool next_from_receiver(struct endpoint *ep, uint8_t stream, struct link_frame *ret)
@@ -561,19 +566,10 @@ static bool next_from_receiver(struct endpoint *ep, uint8_t stream, struct link_
 	return false;
 }
 
-static bool next_control(struct endpoint *ep, struct link_frame *ret)
+static void next_control(struct endpoint *ep, struct link_frame *ret)
 {
-	const struct control_message *c;
+	const struct control_message *c = control_slot(&ep->out, ++ep->control_sent);
 
-	if (ep->control_ack_due) {
-		*ret = (struct link_frame){
-			.kind = LINK_ACK, .stream = LINK_CONTROL, .seq = ep->in.done};
-		ep->control_ack_due = false;
-		return true;
-	}
-	if (ep->control_sent >= ep->out.last)
-		return false;
-	c = control_slot(&ep->out, ++ep->control_sent);
 	if (ep->control_sent_max < ep->control_sent)
 		ep->control_sent_max = ep->control_sent;
 	*ret = (struct link_frame){
@@ -583,7 +579,6 @@ static bool next_control(struct endpoint *ep, struct link_frame *ret)
 		.data = c->data,
 		.len = c->len,
 	};
-	return true;
 }
 
 /* Returns how many bytes the stream's next frame can carry. */
@@ -627,6 +622,22 @@ static bool next_from_sender(struct endpoint *ep, uint8_t stream, struct link_fr
 	return false;
 }
 
+/* Keys are the exception: they must meet the modes and the foreground that the user has seen. */
+static bool next_ahead_of_control(struct endpoint *ep, struct link_frame *ret)
+{
+	for (uint8_t s = 0; ep->control_marked != ep->out.last && s < ep->stream_end; s++)
+		ep->streams[s].out.mark = ep->streams[s].out.base + ep->streams[s].out.queue.len;
+	ep->control_marked = ep->out.last;
+	for (uint8_t s = 0; s < ep->stream_end; s++) {
+		const struct sender *o = &ep->streams[s].out;
+
+		if (is_sender(ep, s) && s != LINK_TTY_IN && (o->sent < o->mark || o->eof) &&
+		    next_from_sender(ep, s, ret))
+			return true;
+	}
+	return false;
+}
+
 bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 {
 	if (!ep->path_up)
@@ -640,8 +651,17 @@ bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 	for (uint8_t s = 0; s < ep->stream_end; s++)
 		if (!is_sender(ep, s) && next_from_receiver(ep, s, ret))
 			return true;
-	if (next_control(ep, ret))
+	if (ep->control_ack_due) {
+		*ret = (struct link_frame){
+			.kind = LINK_ACK, .stream = LINK_CONTROL, .seq = ep->in.done};
+		ep->control_ack_due = false;
 		return true;
+	}
+	if (endpoint_control_is_unsent(ep)) {
+		if (!next_ahead_of_control(ep, ret))
+			next_control(ep, ret);
+		return true;
+	}
 	/* Serve the streams round-robin, so that a busy one cannot starve the others. */
 	for (unsigned int i = 1; i <= ep->stream_end; i++) {
 		uint8_t s = (uint8_t)((ep->turn + i) % ep->stream_end);

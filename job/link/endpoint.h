@@ -156,6 +156,8 @@ bool endpoint_control_next(const struct endpoint *ep, struct link_frame *ret);
 void endpoint_control_done(struct endpoint *ep);
 /* True if the peer has acted on all control messages that were put. */
 bool endpoint_control_is_finished(const struct endpoint *ep);
+/* True if a control message is unsent. Data that is put now still goes ahead of a new one. */
+bool endpoint_control_is_unsent(const struct endpoint *ep);
 
 /* endpoint_pack.c: moves and checkpoints */
 

@@ -21,7 +21,7 @@ struct lane {
 	uint64_t epoch;
 	bool has_path; /* a deputy's begins with the guest's HELLO */
 	struct fifo backlog;
-	uint64_t sent_bytes;
+	uint64_t sent_bytes, barrier;
 	int error;
 };
 
@@ -187,4 +187,14 @@ uint64_t lane_mark(const struct lane *l)
 bool lane_has_reached(const struct lane *l, uint64_t mark)
 {
 	return !l->ep || l->error || endpoint_taken(l->ep, l->out) >= mark;
+}
+
+void lane_set_barrier(struct lane *l)
+{
+	l->barrier = lane_mark(l);
+}
+
+bool lane_has_barrier(const struct lane *l)
+{
+	return !lane_has_reached(l, l->barrier);
 }

@@ -133,5 +133,8 @@ bool lane_is_full(const struct lane *l);
 /* The second is true once the peer has acted on all that was sent before the first. */
 uint64_t lane_mark(const struct lane *l);
 bool lane_has_reached(const struct lane *l, uint64_t mark);
+/* Lets the records so far act before anything that the job link has yet to send. */
+void lane_set_barrier(struct lane *l);
+bool lane_has_barrier(const struct lane *l);
 
 #endif

@@ -52,6 +52,8 @@
  *   u64 offset at which the job has left that file, or the negative errno of a failed write.
  * - KILL: call kill(2) with the signal arg, which may be 0, on the process of home whose u32 PID is
  *   the body. The guest waits for the answer before it asks again, or moves.
+ * - FLUSH: the job has written its output arg up to the u64 in the body. Later calls wait for that;
+ *   is_held() in cli/run/deputy.c has the exceptions.
  * - KEYS: the job has ended. The body holds the next keys that wait unread in its terminal, or
  *   none. arg is 1 if further keys follow, or if the guest has dropped them.
  *
@@ -60,14 +62,16 @@
  *   u64 offset up to which the guest has the stream, and a u32 count. The deputy makes one read of
  *   that many bytes, unless it has read beyond the offset. LINK_WANT_ALL ends the demands: the
  *   deputy treats the input like any other from then on.
- * - FLUSH: the job has written its output arg up to the u64 in the body. Later messages wait for
- *   that; cli/run/deputy/child_job.c has the exceptions.
  * - CALL: make the enum link_call arg. The body is three u64: a semaphore or a stream, and two
  *   arguments. Except for a post, the deputy answers with RESULT, whose body is the i64 value or
  *   negative errno. The guest waits for that as for KILLED.
  * - LEADS: the main process has made itself a process group, or with arg = 1 a session.
  * - ORPHANS: the main process ended with the wait(2) status arg, and other processes run on.
  * - DESCENDANT: the process with the u32 PID in the body has left together with the main one.
+ *
+ * Order: a control message follows what was written to the streams before it, as far as pipes and
+ * windows have room. The sender takes what waits in its pipes, and sends that first; the receiver
+ * passes it on before it obeys. Keys are the exception.
  *
  * A frame whose stream has the bit LINK_LANE belongs to the lane (job/link/lane.h).
  *

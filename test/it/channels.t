@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what a job finds in its input, and the order of what passes through its deputy.
-# everyday: a shared input file keeps its offset and kind; pipes hold as much, and lose readers
+# everyday: a shared input file keeps its offset and kind; pipes hold as much, and lose readers; no signal overtakes
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh
@@ -97,3 +97,72 @@ next_reader() {
 	SH
 }
 try "a named pipe can get another reader" next_reader
+
+# ------------------------------------------------------------------ order
+
+input_then_signal() {
+	gives 20 <<-'SH'
+		cat >parent.py <<-'PY'
+		from work import *
+		job = subprocess.Popen(["mosix-run", "-n", "n2", "far", """
+		signal.pthread_sigmask(signal.SIG_BLOCK, [10]); os.set_blocking(0, False)
+		while os.write(1, b".") and signal.sigwait([10]): os.read(0, 1)"""], stdin=-1, stdout=-1, bufsize=0)
+		job.stdout.read(1)
+		print(sum((job.stdin.write(b"x"), job.send_signal(10), len(job.stdout.read(1)))[2] for _ in range(20))); job.terminate()
+		PY
+		python3 parent.py
+	SH
+}
+try "input is there when a later signal arrives" input_then_signal
+
+output_then_signal() {
+	gives 20 <<-'SH'
+		cat >parent.py <<-'PY'
+		from work import *
+		signal.pthread_sigmask(signal.SIG_BLOCK, [10]); total = 0
+		job = subprocess.Popen(["mosix-run", "-n", "n2", "far", "while os.read(0, 1): os.write(1, bytes(40000)); os.kill(os.getppid(), 10)"],
+		                       stdin=-1, stdout=-1, bufsize=0)
+		for _ in range(20):
+		    job.stdin.write(b"x"); signal.sigwait([10])
+		    total += int.from_bytes(fcntl.ioctl(job.stdout, termios.FIONREAD, bytes(4)), "little") == 40000
+		    rest = 40000
+		    while rest: rest -= len(job.stdout.read(rest))
+		print(total); job.stdin.close(); job.wait()
+		PY
+		python3 parent.py
+	SH
+}
+try "output is there when the job's later signal arrives" output_then_signal
+
+free_port() {
+	gives '20 away' <<-'SH'
+		play <<-'PY'
+		(news, tell), (turn, give) = os.pipe(), os.pipe()
+		def serve():
+		    for _ in range(20): socket.create_server(("127.0.0.1", 7301)).close(); os.write(tell, b"."); os.read(turn, 1)
+		    os.write(tell, where().encode())
+		def is_free():
+		    try: return not socket.create_server(("127.0.0.1", 7301)).close()
+		    except OSError: return False
+		worker(serve); print(sum((os.read(news, 1), is_free(), os.write(give, b"."))[1] for _ in range(20)), os.read(news, 9).decode())
+		os.wait()
+		PY
+	SH
+}
+try "a worker's port is free when it says that it has closed it" free_port
+
+waiter_ends() {
+	gives 'True True True' <<-'SH'
+		play <<-'PY' | xargs
+		import multiprocessing
+		for turn in "abc":
+		    lock = multiprocessing.Lock()
+		    with lock:
+		        pid = worker(lambda: (mark(turn), lock.acquire(), lock.release())); await_file(turn)
+		        while "futex" not in open(f"/proc/{pid}/wchan").read(): time.sleep(0.01)
+		        os.kill(pid, signal.SIGTERM)
+		    os.wait(); print(lock.acquire(False))
+		PY
+	SH
+}
+try "a worker that is terminated while it waits for a lock does not take it" waiter_ends

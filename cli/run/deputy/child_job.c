@@ -24,8 +24,8 @@ struct child_job {
 	struct child_job_parts parts;
 
 	/* Offsets by stream, which keep the order between the job's output and its calls. */
-	uint64_t written[LINK_STREAM_END]; /* by LINK_FLUSH */
-	uint64_t posted[LINK_STREAM_END]; /* that one, at the last post of a thread that wrote it */
+	uint64_t
+		posted[LINK_STREAM_END]; /* LINK_FLUSH at the last post of a thread that wrote it */
 	uint64_t stalled[LINK_STREAM_END]; /* 1 + the offset at which its reader has stopped */
 	bool has_new_want;
 };
@@ -44,18 +44,12 @@ void child_job_free(struct child_job *c)
 	free(c);
 }
 
-static bool is_behind(const struct child_job *c, unsigned int stream, const uint64_t *offsets)
-{
-	return outputs_has(c->parts.outputs, stream) && !endpoint_is_closed(c->parts.ep, stream) &&
-	       endpoint_delivered_total(c->parts.ep, stream) < offsets[stream];
-}
-
 static uint64_t find_behind(const struct child_job *c, const uint64_t *offsets)
 {
 	uint64_t streams = 0;
 
 	for (unsigned int i = 0; i < endpoint_stream_end(c->parts.ep); i++)
-		streams |= is_behind(c, i, offsets) ? link_output_bit(i) : 0;
+		streams |= outputs_is_behind(c->parts.outputs, i, offsets) ? link_output_bit(i) : 0;
 	return streams;
 }
 
@@ -76,7 +70,8 @@ bool child_job_holds(struct child_job *c, const struct link_frame *f)
 	if (f->kind != LINK_CALL && f->kind != LINK_KILL && f->kind != LINK_ORPHANS)
 		return false;
 	for (unsigned int i = 0; i < endpoint_stream_end(c->parts.ep); i++)
-		if (is_behind(c, i, c->written) && (f->kind != LINK_CALL || !is_stalled(c, i)))
+		if (outputs_is_behind(c->parts.outputs, i, outputs_flushed(c->parts.outputs)) &&
+		    (f->kind != LINK_CALL || !is_stalled(c, i)))
 			return true;
 	return c->has_new_want;
 }
@@ -119,8 +114,23 @@ static int wait_for_semaphore(sem_t *s, int ms)
 		       : 0;
 }
 
+/* A signal that has come first may end the caller, which would then never post. */
+static int take_semaphore(struct child_job *c, sem_t *s, int ms)
+{
+	int r;
+
+	if (signals_take_news(c->parts.signals))
+		return -FAR_AGAIN;
+	r = wait_for_semaphore(s, ms);
+	if (r < 0 || !fd_poll(signals_fd(c->parts.signals), POLLIN, 0))
+		return r;
+	(void)sem_post(s);
+	return -FAR_AGAIN;
+}
+
 static int call_semaphore(struct child_job *c, enum link_call call, const uint64_t *args, int ms)
 {
+	const uint64_t *written = outputs_flushed(c->parts.outputs);
 	struct semaphore *sem = semaphores_find(args[0]);
 	int value = 0;
 
@@ -131,19 +141,19 @@ static int call_semaphore(struct child_job *c, enum link_call call, const uint64
 	 * whose post waits already is the exception: Python holds up all threads while it tries
 	 * one.
 	 */
-	if (call == LINK_CALL_WAIT && !sem->late_posts && args[2] & find_behind(c, c->written)) {
+	if (call == LINK_CALL_WAIT && !sem->late_posts && args[2] & find_behind(c, written)) {
 		usleep(RETRY_USEC);
 		return -FAR_AGAIN;
 	}
 	if (call == LINK_CALL_WAIT)
-		return wait_for_semaphore(sem->real, ms);
+		return take_semaphore(c, sem->real, ms);
 	if (call == LINK_CALL_VALUE)
 		return sem_getvalue(sem->real, &value) < 0 ? -errno : value;
 	sem->late_posts++;
 	sem->streams |= args[2];
 	for (unsigned int s = 0; s < endpoint_stream_end(c->parts.ep); s++)
 		if (args[2] & link_output_bit(s))
-			c->posted[s] = c->written[s];
+			c->posted[s] = written[s];
 	child_job_post(c);
 	return 0;
 }
@@ -223,9 +233,7 @@ static int make_call(struct child_job *c, enum link_call call, const uint8_t *bo
 int child_job_obey(struct child_job *c, const struct link_frame *f)
 {
 	c->has_new_want |= f->kind == LINK_WANT;
-	if (f->kind == LINK_FLUSH)
-		c->written[f->arg] = le_get64(f->data);
-	else if (f->kind == LINK_DESCENDANT)
+	if (f->kind == LINK_DESCENDANT)
 		proxies_add((pid_t)le_get32(f->data));
 	else if (f->kind == LINK_LEADS)
 		lead(c, f->arg);

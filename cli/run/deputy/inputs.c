@@ -3,12 +3,14 @@
 #include "cli/run/deputy/inputs.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/run/user/input_peek.h"
 #include "cli/run/user/user_descriptors.h"
+#include "common/fd.h"
 
 #define READ_SIZE (128u << 10)
 /* Home holds input back now and then (daemon/home/deputy/input_relay.h), and has room for this
@@ -227,6 +229,24 @@ int inputs_read(struct inputs *all, unsigned int stream)
 	endpoint_put_eof(all->ep, stream);
 	end_input(all, stream);
 	return 0;
+}
+
+int inputs_read_waiting(struct inputs *all)
+{
+	int r = 0;
+
+	for (unsigned int s = 0; s < endpoint_stream_end(all->ep); s++) {
+		const struct input *in = &all->by_stream[s];
+
+		for (uint64_t before = UINT64_MAX; r == 0 && before != in->read;) {
+			const int fd = inputs_want(all, s, false);
+
+			before = in->read;
+			if (fd >= 0 && fd_poll(fd, POLLIN, 0))
+				r = inputs_read(all, s);
+		}
+	}
+	return r;
 }
 
 void inputs_note_offset(struct inputs *all, unsigned int stream, uint64_t offset)

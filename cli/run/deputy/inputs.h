@@ -34,6 +34,8 @@ bool inputs_have_failed(const struct inputs *all);
 int inputs_want(struct inputs *all, unsigned int stream, bool job_has_ended);
 /* Returns 0, or an error of endpoint_put(). */
 int inputs_read(struct inputs *all, unsigned int stream);
+/* The same for all input that waits now, as far as the link has room. */
+int inputs_read_waiting(struct inputs *all);
 /* Handles LINK_WANT. Returns 0, or -EMFILE if the job must not use @stream (Descriptor.unused). */
 int inputs_demand(struct inputs *all, unsigned int stream, uint64_t offset, uint32_t count);
 /* Handles LINK_OFFSET. */

@@ -27,8 +27,9 @@ struct outputs {
 	struct user_descriptors *descriptors;
 	struct endpoint *ep;
 
-	struct ufd *to[LINK_STREAM_END]; /* by stream; NULL: it is no output of this job */
-	bool is_unused[LINK_STREAM_END]; /* see Descriptor.unused */
+	struct ufd *to[LINK_STREAM_END];   /* by stream; NULL: it is no output of this job */
+	bool is_unused[LINK_STREAM_END];   /* see Descriptor.unused */
+	uint64_t flushed[LINK_STREAM_END]; /* by LINK_FLUSH */
 	bool is_enlarged[LINK_STREAM_END];
 	bool is_unwatched[LINK_STREAM_END]; /* only a write can tell whether it has a reader */
 	struct ufd tty_out, extra[LINK_STREAM_END - LINK_EXTRA];
@@ -343,6 +344,33 @@ void outputs_flush(struct outputs *o)
 				break;
 		}
 	}
+}
+
+/* ------------------------------------------------------- what precedes a call of the job */
+
+void outputs_note_flush(struct outputs *o, unsigned int stream, uint64_t offset)
+{
+	o->flushed[stream] = offset;
+}
+
+const uint64_t *outputs_flushed(const struct outputs *o)
+{
+	return o->flushed;
+}
+
+bool outputs_is_behind(const struct outputs *o, unsigned int stream, const uint64_t *offsets)
+{
+	return o->to[stream] && !endpoint_is_closed(o->ep, stream) &&
+	       endpoint_delivered_total(o->ep, stream) < offsets[stream];
+}
+
+bool outputs_can_catch_up(struct outputs *o)
+{
+	for (unsigned int s = 0; s < endpoint_stream_end(o->ep); s++)
+		if (outputs_is_behind(o, s, o->flushed) &&
+		    (!pending_output(o, s) || fd_poll(outputs_want(o, s).fd, POLLOUT, 0)))
+			return true;
+	return false;
 }
 
 /* --------------------------------------------------- a file that the job has opened itself */

@@ -52,6 +52,14 @@ bool outputs_close_ended(struct outputs *o);
 /* Returns when outputs_close_ended() has to be called at the latest; 0 = never. */
 int64_t outputs_deadline_ms(const struct outputs *o);
 
+/* Handles LINK_FLUSH. The second returns the last such offset of each stream. */
+void outputs_note_flush(struct outputs *o, unsigned int stream, uint64_t offset);
+const uint64_t *outputs_flushed(const struct outputs *o);
+/* Returns true if @stream has not been written up to its entry in @offsets. */
+bool outputs_is_behind(const struct outputs *o, unsigned int stream, const uint64_t *offsets);
+/* Returns true if some output is behind its LINK_FLUSH, and does not wait for its reader. */
+bool outputs_can_catch_up(struct outputs *o);
+
 /* Handles LINK_OFFSET for standard output. */
 void outputs_note_offset(struct outputs *o, uint64_t offset);
 /* Leaves the file on standard output where the ended job has stopped. */

@@ -31,6 +31,7 @@ struct signals {
 	int fd;           /* a signalfd */
 	uint64_t ignored; /* by the caller */
 	uint64_t forwarded;
+	bool has_news;
 	int64_t kill_deadline_ms;
 };
 
@@ -132,6 +133,14 @@ uint64_t signals_forwarded(const struct signals *s)
 	return s->forwarded;
 }
 
+bool signals_take_news(struct signals *s)
+{
+	const bool has_news = s->has_news;
+
+	s->has_news = false;
+	return has_news;
+}
+
 /* ----------------------------------------------------------------------- our process group */
 
 void signals_watch_group(struct signals *s)
@@ -178,6 +187,7 @@ static void forward_signal(struct signals *s, int sig, bool group)
 	unsigned int arg = (unsigned int)sig | (group ? LINK_SIGNAL_GROUP : 0);
 
 	s->forwarded |= signal_bit(sig);
+	s->has_news = true;
 	if (endpoint_control_put(s->parts.ep, LINK_SIGNAL, (uint16_t)arg, NULL, 0) < 0)
 		connection_signal(s->parts.connection, sig);
 }

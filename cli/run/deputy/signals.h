@@ -51,6 +51,8 @@ int signals_fd(const struct signals *s);
 void signals_read(struct signals *s);
 /* Returns the signals that went to the job, by signal_bit(). */
 uint64_t signals_forwarded(const struct signals *s);
+/* Returns true if one has gone there since the last call. */
+bool signals_take_news(struct signals *s);
 
 /* Returns when to die of a SIGKILL that we have passed on, as clock_ms(); 0 = never. */
 int64_t signals_deadline_ms(const struct signals *s);

@@ -127,6 +127,9 @@ static void tell_closes(struct carried *c)
 	DL_FOREACH_SAFE (c->entries, e, next) {
 		if (!is_connection(e) && is_closed(c, e)) {
 			lane_tell(c->lane, LANE_CLOSE, e->public.id, 0);
+			/* The job's next line may say that its port is free. */
+			if (e->public.mode == CARRIED_OWN)
+				lane_set_barrier(c->lane);
 			drop(c, e);
 		}
 	}

@@ -411,6 +411,23 @@ static void test_broken_survives_a_cut(void **state)
 	assert_false(endpoint_is_at_end(p->deputy, LINK_OUT));
 }
 
+static void test_control_follows_data(void **state)
+{
+	static const enum link_kind kinds[] = {LINK_DATA, LINK_EOF, LINK_SIGNAL, LINK_DATA};
+	struct pair *p = *state;
+	struct link_frame f;
+
+	assert_int_equal(endpoint_control_put(p->deputy, LINK_SIGNAL, 10, NULL, 0), 0);
+	assert_int_equal(endpoint_put(p->deputy, LINK_TTY_IN, "key", 3), 0);
+	assert_int_equal(endpoint_put(p->deputy, LINK_IN, "input", 5), 0);
+	endpoint_put_eof(p->deputy, LINK_IN);
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+		assert_true(endpoint_next_to_send(p->deputy, &f));
+		assert_int_equal(f.kind, kinds[i]);
+	}
+	assert_int_equal(f.stream, LINK_TTY_IN);
+}
+
 static void test_window_size_is_the_latest(void **state)
 {
 	struct pair *p = *state;
@@ -518,6 +535,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_broken_survives_a_cut, pair_setup,
 						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_window_size_is_the_latest, pair_setup,
+						pair_teardown),
+		cmocka_unit_test_setup_teardown(test_control_follows_data, pair_setup,
 						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_one_sided_new_path, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_refuses_invalid_frames, pair_setup,
