@@ -174,8 +174,8 @@ struct deputy_result deputy_result(const struct deputy *d)
 
 static struct start_parts start_parts(struct deputy *d)
 {
-	return (struct start_parts){d->opts,  &d->voice,     &d->io,  &d->descriptors,
-				    d->nodes, d->connection, d->home, d->signals};
+	return (struct start_parts){d->opts,       &d->voice, &d->io,     &d->descriptors, d->nodes,
+				    d->connection, d->home,   d->signals, d->inputs};
 }
 
 static void on_started(struct deputy *d)

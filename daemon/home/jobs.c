@@ -89,6 +89,7 @@ static void job_free(struct job *j)
 {
 	process_close(&j->deputy);
 	closer_take(j->start.bundle, j->spec ? j->spec->uid : 0);
+	free(j->start.first_input.data);
 	msg_free(j->spec);
 	decisions_done(j);
 	free(j->move.request);

@@ -82,10 +82,11 @@ struct job_queued {
 
 /* daemon/home/start/ keeps this state until the job runs. */
 struct job_start {
-	size_t spec_bytes;     /* size of argv and envp; 0 unless the job is starting */
-	int bundle;            /* its real descriptors, until its guest has them; or -1 */
-	uint64_t epoch;        /* of the node's link when GuestStart was sent */
-	struct ev_timer timer; /* kills the job if it does not start in time */
+	size_t spec_bytes;               /* size of argv and envp; 0 unless the job is starting */
+	int bundle;                      /* its real descriptors, until its guest has them; or -1 */
+	ProtobufCBinaryData first_input; /* as in JobStart */
+	uint64_t epoch;                  /* of the node's link when GuestStart was sent */
+	struct ev_timer timer;           /* kills the job if it does not start in time */
 	struct {
 		uint64_t epoch;
 		unsigned int seconds;

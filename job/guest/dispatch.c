@@ -59,6 +59,7 @@ static void on_start(struct guest *g, void *m)
 {
 	_cleanup_fd_ int bundle = chan_take_fd(daemon_chan(g->daemon));
 
+	streams_note_first_input(g->streams, &((Mosix__GuestStart *)m)->first_input);
 	guest_start(g, m, bundle);
 }
 

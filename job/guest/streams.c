@@ -48,6 +48,7 @@ struct streams {
 	const struct streams_handlers *handlers;
 	void *arg;
 
+	ProtobufCBinaryData first_input; /* until streams_create() */
 	struct stdio stdio;
 	ev_io pipe_io[LINK_STREAM_END], tty_io;
 	struct input inputs[LINK_STREAM_END];
@@ -250,6 +251,16 @@ static void give_input(struct streams *s, unsigned int stream)
 		(void)stdio_end_input(&s->stdio, stream);
 	}
 	endpoint_end_delivered(s->ep, stream);
+}
+
+static void give_pipe_inputs(struct streams *s)
+{
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_input_pipe(s, i)) {
+			give_input(s, i);
+			if (s->inputs[i].has_unread)
+				note_unread(s, i);
+		}
 }
 
 static void give_inputs(struct streams *s)
@@ -658,9 +669,7 @@ void streams_take_messages(struct streams *s)
 	struct link_frame f;
 
 	while (job_copy_is_running(s->copy) && endpoint_control_next(s->ep, &f)) {
-		for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
-			if (is_input_pipe(s, i))
-				give_input(s, i);
+		give_pipe_inputs(s);
 		if (f.kind == LINK_RESULT && s->has_signalled)
 			await_signal(s);
 		s->has_signalled |= f.kind == LINK_SIGNAL;
@@ -934,14 +943,35 @@ struct lane *streams_lane(const struct streams *s)
 	return s->lane;
 }
 
+void streams_note_first_input(struct streams *s, ProtobufCBinaryData *input)
+{
+	free(s->first_input.data);
+	s->first_input = *input;
+	*input = (ProtobufCBinaryData){0};
+}
+
+/* The program may ask at once whether it has input. */
+static int give_first_input(struct streams *s)
+{
+	_cleanup_free_ uint8_t *data = steal_ptr(s->first_input.data);
+	const int r = endpoint_unpack_input(
+		s->ep, &(struct unpacker){.data = data, .len = s->first_input.len});
+
+	give_pipe_inputs(s);
+	return r;
+}
+
 int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_child[LINK_STREAM_END],
 		   struct err *e)
 {
-	const int r = stdio_create(&s->stdio, spec, &s->copy->container, ret_child, e);
+	int r = stdio_create(&s->stdio, spec, &s->copy->container, ret_child, e);
 
 	if (r < 0)
 		return r;
 	add_pipes_to_link(s);
+	r = give_first_input(s);
+	if (r < 0)
+		return err_sys(e, r, "cannot give the job its input");
 	/* Look once at each pipe: the job may have got a file in its place. */
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
 		s->inputs[i].has_unread = is_input_pipe(s, i);

@@ -34,6 +34,8 @@ struct streams_handlers {
 
 struct streams *streams_new(const struct job_copy *copy, struct daemon_connection *daemon,
 			    const struct streams_handlers *handlers, void *arg);
+/* Takes over the data of GuestStart.first_input. */
+void streams_note_first_input(struct streams *s, ProtobufCBinaryData *input);
 /* Creates the pipes and the terminal of a new job; see stdio_create(). */
 int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_child[LINK_STREAM_END],
 		   struct err *e);

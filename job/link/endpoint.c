@@ -518,6 +518,44 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	return -EPROTO;
 }
 
+/* The format is a u8 stream, a u8 that is set if it ends, and a blob, for each input. */
+void endpoint_pack_input(const struct endpoint *ep, struct packer *p)
+{
+	const size_t room = LINK_FIRST_INPUT_MAX - LINK_STREAM_END * (2 + sizeof(uint32_t));
+
+	for (unsigned int s = 0; s < ep->stream_end; s++) {
+		const struct sender *o = &ep->streams[s].out;
+		const size_t len =
+			MIN(MIN(o->queue.len, LINK_FIRST_INPUT_MAX / 2), room - MIN(p->len, room));
+
+		if (o->base || (!len && !o->eof))
+			continue;
+		pack_u8(p, (uint8_t)s);
+		pack_u8(p, o->eof && len == o->queue.len);
+		pack_blob(p, len ? fifo_data(&o->queue) : NULL, len);
+	}
+}
+
+int endpoint_unpack_input(struct endpoint *ep, struct unpacker *u)
+{
+	while (u->len) {
+		const uint8_t stream = unpack_u8(u);
+		const bool ends = unpack_bool(u);
+		size_t len;
+		const uint8_t *data = unpack_blob(u, LINK_FIRST_INPUT_MAX, &len);
+		const struct link_frame f = {.stream = stream, .data = data, .len = (uint32_t)len};
+		int r;
+
+		if (u->failed || stream >= ep->stream_end || !link_is_input(stream))
+			return -EPROTO;
+		r = receive_data(ep, &f);
+		if (r < 0)
+			return r;
+		receiver_of(ep, stream)->eof = ends;
+	}
+	return 0;
+}
+
 /* -------------------------------------------------------------------------------- sending */
 
 static void next_hello(struct endpoint *ep, struct link_frame *ret)

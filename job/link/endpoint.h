@@ -79,6 +79,13 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f);
  */
 bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret);
 
+/*
+ * These carry the first bytes of each input from a new deputy to a new guest, before the two have a
+ * path. The second returns 0, -EPROTO or -ENOMEM.
+ */
+void endpoint_pack_input(const struct endpoint *ep, struct packer *p);
+int endpoint_unpack_input(struct endpoint *ep, struct unpacker *u);
+
 /* endpoint.c: the sending side of a stream */
 
 /* Returns how many more bytes fit into the window; 0 after EOF or BROKEN. */

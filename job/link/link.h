@@ -96,7 +96,8 @@
 #define LINK_PARENT_ENDED 1u
 #define LINK_WANT_SIZE 12 /* bytes */
 #define LINK_WANT_ALL UINT32_MAX
-#define LINK_KEYS_MAX 1024 /* bytes in all KEYS messages */
+#define LINK_FIRST_INPUT_MAX (128u << 10) /* bytes in JobStart.first_input */
+#define LINK_KEYS_MAX 1024                /* bytes in all KEYS messages */
 
 /*
  * Three streams serve the job's standard descriptors of kind STDIO_PIPE. Two more serve its

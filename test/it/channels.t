@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what a job finds in its input, and the order of what passes through its deputy.
-# everyday: a shared input file keeps its offset and kind; pipes hold as much, and lose readers; no signal overtakes
+# everyday: shared input files keep offset and kind; waiting input is there; pipes hold as much, and lose readers; no signal overtakes
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 # shellcheck source=test/it/family.sh
@@ -58,6 +58,24 @@ input_file() { # EXPRESSION RESULT
 try "a new program finds that a shared file on standard input is that file" input_file \
 	'os.fstat(0).st_size, os.path.samestat(os.fstat(0), os.stat(\"in\")), os.read(0, 2)' $'6 True b\'bc\' away\ndef'
 try "... and comes home to map it" input_file '__import__(\"mmap\").mmap(0, 0, prot=1)[:]' $'b\'abcdef\' home\nbcdef'
+
+# ------------------------------------------------------------------ input that waits
+
+at_start() { # NODE
+	gives "$(yes 'input more' | head -n 10)"$'\nrest' <<-SH
+		for _ in {1..10}; do mosix-run -n $1 bash -c 'read -t 0 && read -t 0 -u 3 && cat - /dev/fd/3' <<<input 3<<<more | xargs; done
+		{ mosix-run -n $1 true; cat; } <<<rest
+	SH
+}
+try "a job finds the input that has waited for its start, and leaves what it does not read" at_start n2
+try "... also at home" at_start n1
+
+counts() {
+	gives $'4\nabc' <<-'SH'
+		spread bash -c '{ far "print(fcntl.ioctl(0, termios.FIONREAD, bytes(4))[0])"; cat; } <<<abc'
+	SH
+}
+try "a child learns how much waits in a pipe that it shares" counts
 
 # ------------------------------------------------------------------ output pipes
 

@@ -94,6 +94,7 @@ struct run_opts {
 	const char *copy_script;               /* a word of argv; "": the script; NULL: none */
 	bool carries_script;                   /* no word of argv is a script to watch */
 	uint64_t serial, waiting_job;          /* as in JobStart */
+	ProtobufCBinaryData first_input;       /* likewise */
 	/* If not NULL, the start waits for a mosixd that does not run, and sets this meanwhile. */
 	bool *awaits_daemon;
 	bool verbose;

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "cli/run/user/input_peek.h"
-#include "cli/run/user/user_descriptors.h"
 #include "common/fd.h"
 
 #define READ_SIZE (128u << 10)
@@ -81,7 +80,7 @@ void inputs_add(struct inputs *all, const Mosix__Descriptor *from)
 	const unsigned int stream = from->source;
 	struct input *in = &all->by_stream[stream];
 
-	if (stream >= LINK_EXTRA) {
+	if (stream >= LINK_EXTRA && !in->from) {
 		ufd_init(&in->extra, user_descriptors_open_stream(from), false);
 		endpoint_add_stream(all->ep, stream);
 		add(all, stream, &in->extra);
@@ -231,22 +230,45 @@ int inputs_read(struct inputs *all, unsigned int stream)
 	return 0;
 }
 
+static int read_waiting(struct inputs *all, unsigned int stream)
+{
+	const struct input *in = &all->by_stream[stream];
+	int r = 0;
+
+	for (uint64_t before = UINT64_MAX; r == 0 && before != in->read;) {
+		const int fd = inputs_want(all, stream, false);
+
+		before = in->read;
+		if (fd >= 0 && fd_poll(fd, POLLIN, 0))
+			r = inputs_read(all, stream);
+	}
+	return r;
+}
+
 int inputs_read_waiting(struct inputs *all)
 {
 	int r = 0;
 
-	for (unsigned int s = 0; s < endpoint_stream_end(all->ep); s++) {
-		const struct input *in = &all->by_stream[s];
-
-		for (uint64_t before = UINT64_MAX; r == 0 && before != in->read;) {
-			const int fd = inputs_want(all, s, false);
-
-			before = in->read;
-			if (fd >= 0 && fd_poll(fd, POLLIN, 0))
-				r = inputs_read(all, s);
-		}
-	}
+	for (unsigned int s = 0; r == 0 && s < endpoint_stream_end(all->ep); s++)
+		r = read_waiting(all, s);
 	return r;
+}
+
+/* The start may fail, so this takes only input that stays in the user's pipe or socket. */
+uint8_t *inputs_pack_first(struct inputs *all, const struct user_descriptors *ud, size_t *ret_len)
+{
+	struct packer p = {0};
+
+	for (size_t i = 0; i < ud->count; i++)
+		if (ud->list[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
+		    link_is_input(ud->list[i]->source) && !ud->list[i]->has_path)
+			inputs_add(all, ud->list[i]);
+	for (unsigned int s = 0; s < endpoint_stream_end(all->ep); s++)
+		if (all->by_stream[s].peek && read_waiting(all, s) < 0)
+			all->has_failed = true;
+	endpoint_pack_input(all->ep, &p);
+	*ret_len = p.failed ? 0 : p.len;
+	return p.data;
 }
 
 void inputs_note_offset(struct inputs *all, unsigned int stream, uint64_t offset)

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "cli/run/command/options.h"
+#include "cli/run/user/user_descriptors.h"
 #include "cli/run/user/user_io.h"
 #include "cli/run/user/voice.h"
 #include "job/link/endpoint.h"
@@ -20,7 +21,7 @@ struct inputs;
 struct inputs *inputs_new(const struct run_opts *opts, const struct voice *voice,
 			  struct user_io *io, struct endpoint *ep);
 void inputs_free(struct inputs *all);
-/* Adds an input of the kind DESCRIPTOR_STREAM. */
+/* Adds an input of the kind DESCRIPTOR_STREAM, unless it has that already. */
 void inputs_add(struct inputs *all, const Mosix__Descriptor *from);
 
 /* Returns the user's descriptor, or -1 if @stream is no input or is closed. */
@@ -36,6 +37,8 @@ int inputs_want(struct inputs *all, unsigned int stream, bool job_has_ended);
 int inputs_read(struct inputs *all, unsigned int stream);
 /* The same for all input that waits now, as far as the link has room. */
 int inputs_read_waiting(struct inputs *all);
+/* Adds the pipes among @ud, and returns JobStart.first_input or NULL. The caller frees it. */
+uint8_t *inputs_pack_first(struct inputs *all, const struct user_descriptors *ud, size_t *ret_len);
 /* Handles LINK_WANT. Returns 0, or -EMFILE if the job must not use @stream (Descriptor.unused). */
 int inputs_demand(struct inputs *all, unsigned int stream, uint64_t offset, uint32_t count);
 /* Handles LINK_OFFSET. */

@@ -265,6 +265,8 @@ static void set_queue(struct parts *p, const struct run_opts *o)
 	p->start.has_serial = p->start.has_waiting_job = o->queue != NULL;
 	p->start.serial = o->serial;
 	p->start.waiting_job = o->waiting_job;
+	p->start.has_first_input = o->first_input.len > 0;
+	p->start.first_input = o->first_input;
 	if (o->queue && !o->restore && !o->carries_script)
 		script_list_fill(&p->scripts, o->argv);
 	p->start.scripts = p->scripts.list;

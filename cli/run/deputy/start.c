@@ -9,6 +9,7 @@
 #include "cli/base/daemon_client.h"
 #include "cli/run/deputy/descriptors.h"
 #include "cli/run/deputy/job_start.h"
+#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/job_id.h"
@@ -85,6 +86,7 @@ static int wait_for_answer(const struct start_parts *p, int64_t until_ms, bool *
 
 static int request_job(const struct start_parts *p, bool *is_unknown, struct err *e)
 {
+	_cleanup_free_ uint8_t *first_input = NULL;
 	struct run_opts opts = *p->opts;
 	struct chan *daemon;
 	int r;
@@ -104,6 +106,11 @@ static int request_job(const struct start_parts *p, bool *is_unknown, struct err
 		return RUN_EXIT_FAILED;
 	if (!opts.detach)
 		signals_hold(p->signals);
+	/* The first request of a queued job only makes it wait, and the input may change meanwhile.
+	 */
+	if (!opts.restore && (!opts.queue || opts.waiting_job))
+		first_input = inputs_pack_first(p->inputs, p->descriptors, &opts.first_input.len);
+	opts.first_input.data = first_input;
 	daemon = connection_daemon(p->connection);
 	r = job_start_send(daemon, &opts, nodes_allowed(p->nodes), p->io, p->descriptors, e);
 	if (r < 0)

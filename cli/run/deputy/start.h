@@ -4,6 +4,7 @@
 #define MOSIX_CLI_RUN_DEPUTY_START_H
 
 #include "cli/run/deputy/home.h"
+#include "cli/run/deputy/inputs.h"
 #include "cli/run/deputy/nodes.h"
 #include "cli/run/deputy/signals.h"
 
@@ -16,6 +17,7 @@ struct start_parts {
 	struct connection *connection;
 	struct home *home;
 	struct signals *signals;
+	struct inputs *inputs;
 };
 
 /*

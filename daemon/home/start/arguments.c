@@ -33,6 +33,8 @@ static void free_args(struct job *j)
 	free_list(&j->spec->argv, &j->spec->n_argv);
 	free_list(&j->spec->envp, &j->spec->n_envp);
 	descriptor_spec_drop_paths(j->spec);
+	free(j->start.first_input.data);
+	j->start.first_input = (ProtobufCBinaryData){0};
 }
 
 static size_t list_bytes(const ProtobufCBinaryData *list, size_t count)

@@ -39,6 +39,7 @@
 #include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/container/private_mounts.h"
+#include "job/link/link.h"
 #include "policy/family/split.h"
 #include "policy/queue/task_ranges.h"
 
@@ -214,7 +215,11 @@ int job_create(struct mosixd *d, const struct client *c, Mosix__JobStart *m, con
 		job_drop(j);
 		return r;
 	}
-	job_charge_bytes(j, job_arguments_bytes(j->spec));
+	if (m->first_input.len <= LINK_FIRST_INPUT_MAX) {
+		j->start.first_input = m->first_input;
+		m->first_input = (ProtobufCBinaryData){0};
+	}
+	job_charge_bytes(j, job_arguments_bytes(j->spec) + j->start.first_input.len);
 	*ret = j;
 	return 0;
 }

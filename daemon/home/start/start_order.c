@@ -256,6 +256,8 @@ static int send_start(struct job *j)
 	m.claimed_load = j->placement.claimed_load;
 	m.has_deputy = j->copy.node == j->d->config.self;
 	m.deputy = j->deputy.pid;
+	m.has_first_input = j->start.first_input.len > 0;
+	m.first_input = j->start.first_input;
 	r = job_note_start(j);
 	if (r < 0)
 		return r;

@@ -490,6 +490,36 @@ static void test_refuses_invalid_frames(void **state)
 }
 
 /* Unpacking a damaged state either fails or yields a usable endpoint. */
+static void test_first_input(void **state)
+{
+	_cleanup_(endpoint_freep) struct endpoint *deputy = NULL, *guest = NULL;
+	static const uint8_t input[LINK_WINDOW];
+	struct packer p = {0};
+	const uint8_t *data;
+
+	assert_int_equal(endpoint_new(&deputy, ENDPOINT_DEPUTY), 0);
+	assert_int_equal(endpoint_new(&guest, ENDPOINT_GUEST), 0);
+	assert_int_equal(endpoint_put(deputy, LINK_IN, input, sizeof(input)), 0);
+	endpoint_put_eof(deputy, LINK_IN);
+	endpoint_pack_input(deputy, &p);
+	assert_in_range(p.len, 1, LINK_FIRST_INPUT_MAX);
+	assert_int_equal(
+		endpoint_unpack_input(guest, &(struct unpacker){.data = p.data, .len = p.len - 1}),
+		-EPROTO);
+	assert_int_equal(
+		endpoint_unpack_input(guest, &(struct unpacker){.data = p.data, .len = p.len}), 0);
+	assert_int_equal(endpoint_pending(guest, LINK_IN, &data), 65536);
+	p.data[0] = LINK_OUT;
+	assert_int_equal(
+		endpoint_unpack_input(guest, &(struct unpacker){.data = p.data, .len = p.len}),
+		-EPROTO);
+	free(p.data);
+	endpoint_path_up(deputy);
+	endpoint_path_up(guest);
+	exchange(deputy, guest);
+	assert_int_equal(endpoint_pending(guest, LINK_IN, &data), sizeof(input));
+}
+
 static void test_damaged_state(void **state)
 {
 	struct pair *p = *state;
@@ -530,6 +560,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_without_faults),
 		cmocka_unit_test(test_cuts_and_moves),
+		cmocka_unit_test(test_first_input),
 		cmocka_unit_test_setup_teardown(test_window, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_held_acks, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_broken_survives_a_cut, pair_setup,
