@@ -34,8 +34,8 @@
 #include <sys/types.h>
 
 #include "ckpt/files/stat_shim.h"
+#include "ckpt/movable/job_mount.h"
 #include "ckpt/process/interrupted_calls.h"
-#include "ckpt/process/job_mount.h"
 #include "ckpt/process/own_settings.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/protocol.h"

@@ -10,8 +10,8 @@
 #ifndef MOSIX_CKPT_MOVABLE_MOVABLE_H
 #define MOSIX_CKPT_MOVABLE_MOVABLE_H
 
+#include "ckpt/movable/job_mount.h"
 #include "ckpt/movable/resources.h"
-#include "ckpt/process/job_mount.h"
 #include "ckpt/process/snapshot.h"
 #include "ckpt/sockets/listening.h"
 #include "common/err.h"

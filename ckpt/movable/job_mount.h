@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Describes a mount of a job, for the engine and for the search for obstacles. */
-#ifndef MOSIX_CKPT_PROCESS_JOB_MOUNT_H
-#define MOSIX_CKPT_PROCESS_JOB_MOUNT_H
+#ifndef MOSIX_CKPT_MOVABLE_JOB_MOUNT_H
+#define MOSIX_CKPT_MOVABLE_JOB_MOUNT_H
 
 #include <stdbool.h>
 
