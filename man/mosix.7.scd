@@ -144,9 +144,6 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  A move changes all of them. Away, home's disks look like one device, and inode numbers have 64 bits, which
    JavaScript and *awk*(1) round. A 32-bit program without large file support gets EOVERFLOW.
    You are warned only of well-known programs, such as *find -xdev* and *tail -F*.
-|  Is killed while its link is cut
-:  It runs until its node hears of that, and can write over the files of a job that has taken its place.
-   Call *mosixctl wait* first.
 |  Needs a file system that home has mounted after the job's start
 :  It gets the mount a moment later. Until the next move, that mount has the *noexec* and *nosymfollow* flags of its
    parent. At home, it may miss a mount of _/mfs_, of a single file, or one that its user could not reach at first.
