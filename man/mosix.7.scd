@@ -118,8 +118,6 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  It gets a copy, with another inode number and the job's user as owner.
 |  Holds an ended TCP connection, or a unix socket whose name was removed
 :  The socket may report another error, address or name.
-|  Has a stopped child
-:  The parent is told of the stop again. So balancing does not move such a job.
 |  Ignores the count that *write*(2) returns
 :  A write that waits for its reader goes on after a move, freeze or checkpoint, but does not notice a later
    *shutdown*(2) by the reader of a unix socket. It is cut short, as by Ctrl-Z, in a 32-bit program, or if it is a
@@ -175,7 +173,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  Only *kill*(2) with the ID of one process works; a process group or a pidfd does not. The call reaches only the
    first 130,000 processes of another job, and fails with EPERM if that job's node does not answer.
 |  Gets a signal by its PID on the node
-:  The signal is lost in the last moments of a move. Use *mosixctl kill*, or signal *mosix-run*.
+:  The signal is lost if it comes just as a move kills the old copy. Use *mosixctl kill*, or signal *mosix-run*.
 |  Relies on unique PIDs
 :  Jobs of different homes can have the same PIDs, so name shared files with *mktemp*(1). Jobs of one home can clash too:
    after a restore, when one outgrows its block of PIDs (see Fixed numbers), or when home has started a million processes.
