@@ -4,7 +4,6 @@ project('mosix', 'c',
   meson_version: '>= 1.0',
   subproject_dir: 'conf/subprojects',
   default_options: [
-    'c_std=gnu17',
     'warning_level=3',
     'werror=true',
     'buildtype=debugoptimized',
@@ -16,6 +15,11 @@ project('mosix', 'c',
 )
 
 cc = meson.get_compiler('c')
+# clang serves the linters and the fuzzers.
+if not cc.version().version_compare(cc.get_id() == 'clang' ? '>=22' : '>=16')
+  error('MOSIX needs GCC 16 or later, and this is @0@ @1@; set CC (see "Getting GCC 16" in doc/manual/setup.md)'.format(
+    cc.get_id(), cc.version()))
+endif
 fuzzing = get_option('fuzz')
 sanitized = get_option('b_sanitize') != 'none'
 
@@ -35,8 +39,9 @@ relaxed = [
   '-Wno-enum-float-conversion',
 ]
 add_project_arguments(cc.get_supported_arguments(warnings + relaxed), language: 'c')
-add_project_arguments('-D_GNU_SOURCE', language: 'c')
-# From gcc 15 on, {0} would clear only the first member of a union.
+# The option c_std knows gnu23 only from meson 1.4 on.
+add_project_arguments('-std=gnu23', '-D_GNU_SOURCE', language: 'c')
+# Otherwise {0} would clear only the first member of a union.
 add_project_arguments(cc.get_supported_arguments('-fzero-init-padding-bits=unions'), language: 'c')
 glibc_minor = cc.get_define('__GLIBC_MINOR__', prefix: '#include <features.h>').to_int()
 if glibc_minor < 41 or not cc.has_header_symbol('linux/fs.h', 'PROCMAP_QUERY')
@@ -61,15 +66,7 @@ if cc.get_id() == 'clang'
 endif
 if not sanitized and not fuzzing and get_option('optimization') not in ['0', 'plain']
   # This also clears local arrays at each call, so large buffers on busy paths are static.
-  hardening = cc.get_supported_arguments('-fhardened')
-  if hardening.length() == 0 and cc.get_id() == 'gcc'
-    hardening = cc.get_supported_arguments('-ftrivial-auto-var-init=zero', '-fstack-protector-strong',
-      '-fstack-clash-protection', '-fcf-protection')
-    if cc.get_define('_FORTIFY_SOURCE') == ''
-      hardening += ['-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3']
-    endif
-  endif
-  add_project_arguments(hardening, language: 'c')
+  add_project_arguments(cc.get_supported_arguments('-fhardened'), language: 'c')
   add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 endif
 if not sanitized and not fuzzing
