@@ -4,7 +4,6 @@
 #define MOSIX_COMMON_ARRAY_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

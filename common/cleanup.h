@@ -44,8 +44,8 @@ static inline int steal_fd(int *fd)
 
 #define steal_ptr(p)                       \
 	__extension__({                    \
-		__typeof__(p) *_pp = &(p); \
-		__typeof__(p) _v = *_pp;   \
+		typeof(p) *_pp = &(p); \
+		typeof(p) _v = *_pp;   \
 		*_pp = NULL;               \
 		_v;                        \
 	})

@@ -8,7 +8,6 @@
 #define MOSIX_COMMON_FD_H
 
 #include <dirent.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_JOB_ID_H
 #define MOSIX_COMMON_JOB_ID_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define JOBID_TEXT_MAX 24

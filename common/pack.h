@@ -8,7 +8,6 @@
 #define MOSIX_COMMON_PACK_H
 
 #include <endian.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

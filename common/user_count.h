@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_USER_COUNT_H
 #define MOSIX_COMMON_USER_COUNT_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct user_count;

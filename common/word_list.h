@@ -3,7 +3,6 @@
 #ifndef MOSIX_COMMON_WORD_LIST_H
 #define MOSIX_COMMON_WORD_LIST_H
 
-#include <stdbool.h>
 #include <string.h>
 
 static inline bool word_list_has(const char *const *list, const char *word)

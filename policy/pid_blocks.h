@@ -7,7 +7,6 @@
 #ifndef MOSIX_POLICY_PID_BLOCKS_H
 #define MOSIX_POLICY_PID_BLOCKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

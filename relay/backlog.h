@@ -6,7 +6,6 @@
 #ifndef MOSIX_RELAY_BACKLOG_H
 #define MOSIX_RELAY_BACKLOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

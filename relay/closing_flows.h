@@ -10,7 +10,6 @@
 #ifndef MOSIX_RELAY_CLOSING_FLOWS_H
 #define MOSIX_RELAY_CLOSING_FLOWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uthash.h>

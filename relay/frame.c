@@ -5,7 +5,7 @@
 #include <endian.h>
 #include <unistd.h>
 
-_Static_assert(FRAME_HEADER == 16, "the header has no padding");
+static_assert(FRAME_HEADER == 16, "the header has no padding");
 
 /* The conversion is the same in both directions. */
 static struct frame_header swap_to_little_endian(struct frame_header h)

@@ -8,7 +8,6 @@
 #ifndef MOSIX_SIM_DIST_H
 #define MOSIX_SIM_DIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "policy/random.h"

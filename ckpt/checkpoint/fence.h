@@ -9,8 +9,6 @@
 #ifndef MOSIX_CKPT_CHECKPOINT_FENCE_H
 #define MOSIX_CKPT_CHECKPOINT_FENCE_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_CRIU_CRIU_LOG_H
 #define MOSIX_CKPT_CRIU_CRIU_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_CRIU_CRIU_PROGRESS_H
 #define MOSIX_CKPT_CRIU_CRIU_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CRIU_PROGRESS_MS 5000

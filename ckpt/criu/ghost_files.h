@@ -11,7 +11,6 @@
 #ifndef MOSIX_CKPT_CRIU_GHOST_FILES_H
 #define MOSIX_CKPT_CRIU_GHOST_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_CRIU_IMAGE_DIRECTORY_H
 #define MOSIX_CKPT_CRIU_IMAGE_DIRECTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

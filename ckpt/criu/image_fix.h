@@ -8,7 +8,6 @@
 #define MOSIX_CKPT_CRIU_IMAGE_FIX_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_CRIU_SAVED_VDSO_H
 #define MOSIX_CKPT_CRIU_SAVED_VDSO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

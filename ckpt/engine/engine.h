@@ -28,7 +28,6 @@
 #ifndef MOSIX_CKPT_ENGINE_ENGINE_H
 #define MOSIX_CKPT_ENGINE_ENGINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

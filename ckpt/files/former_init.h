@@ -13,8 +13,6 @@
 #ifndef MOSIX_CKPT_FILES_FORMER_INIT_H
 #define MOSIX_CKPT_FILES_FORMER_INIT_H
 
-#include <stdbool.h>
-
 #include "ckpt/process/job_tree.h"
 
 /*

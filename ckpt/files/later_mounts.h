@@ -18,7 +18,6 @@
 #ifndef MOSIX_CKPT_FILES_LATER_MOUNTS_H
 #define MOSIX_CKPT_FILES_LATER_MOUNTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

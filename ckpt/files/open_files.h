@@ -14,7 +14,6 @@
 #ifndef MOSIX_CKPT_FILES_OPEN_FILES_H
 #define MOSIX_CKPT_FILES_OPEN_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

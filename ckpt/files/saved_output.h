@@ -8,7 +8,6 @@
 #ifndef MOSIX_CKPT_FILES_SAVED_OUTPUT_H
 #define MOSIX_CKPT_FILES_SAVED_OUTPUT_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "ckpt/worker.pb-c.h"

@@ -33,7 +33,7 @@ struct entry {
 	uint8_t is_valid, unused;
 };
 
-_Static_assert(sizeof(struct entry) == ENTRY_SIZE &&
+static_assert(sizeof(struct entry) == ENTRY_SIZE &&
 		       offsetof(struct entry, device) == ENTRY_DEVICE &&
 		       offsetof(struct entry, real) == ENTRY_REAL &&
 		       offsetof(struct entry, flip) == ENTRY_FLIP &&

@@ -10,7 +10,6 @@
 #ifndef MOSIX_CKPT_FILES_STAT_SHIM_H
 #define MOSIX_CKPT_FILES_STAT_SHIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

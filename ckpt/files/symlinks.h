@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_FILES_SYMLINKS_H
 #define MOSIX_CKPT_FILES_SYMLINKS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct Worker__Mount;

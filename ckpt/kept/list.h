@@ -13,7 +13,6 @@
 #ifndef MOSIX_CKPT_KEPT_LIST_H
 #define MOSIX_CKPT_KEPT_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

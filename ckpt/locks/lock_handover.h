@@ -8,7 +8,6 @@
 #ifndef MOSIX_CKPT_LOCKS_LOCK_HANDOVER_H
 #define MOSIX_CKPT_LOCKS_LOCK_HANDOVER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "ckpt/images.pb-c.h"

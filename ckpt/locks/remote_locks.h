@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_LOCKS_REMOTE_LOCKS_H
 #define MOSIX_CKPT_LOCKS_REMOTE_LOCKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

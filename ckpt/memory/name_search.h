@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_MEMORY_NAME_SEARCH_H
 #define MOSIX_CKPT_MEMORY_NAME_SEARCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

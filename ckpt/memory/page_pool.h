@@ -11,7 +11,6 @@
 #ifndef MOSIX_CKPT_MEMORY_PAGE_POOL_H
 #define MOSIX_CKPT_MEMORY_PAGE_POOL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

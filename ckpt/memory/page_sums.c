@@ -7,7 +7,6 @@
 
 #include <endian.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #define XXH_STATIC_LINKING_ONLY /* declares XXH3_generateSecret() */
 #include <xxhash.h>

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_MEMORY_PAGE_SUMS_H
 #define MOSIX_CKPT_MEMORY_PAGE_SUMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

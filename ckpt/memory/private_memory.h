@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_MEMORY_PRIVATE_MEMORY_H
 #define MOSIX_CKPT_MEMORY_PRIVATE_MEMORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

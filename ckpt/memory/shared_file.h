@@ -7,7 +7,6 @@
 #define MOSIX_CKPT_MEMORY_SHARED_FILE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -40,7 +40,7 @@ struct comparison {
 	atomic_size_t next;
 };
 
-static _Thread_local sigjmp_buf *volatile escape; /* set while this thread reads a view */
+static thread_local sigjmp_buf *volatile escape; /* set while this thread reads a view */
 
 static void on_bus_error(int sig)
 {

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_MEMORY_SYSTEM_V_H
 #define MOSIX_CKPT_MEMORY_SYSTEM_V_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_MOVABLE_HOME_IPC_H
 #define MOSIX_CKPT_MOVABLE_HOME_IPC_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* True if anybody has just used a semaphore or queue that @uid may change. */

@@ -3,8 +3,6 @@
 #ifndef MOSIX_CKPT_MOVABLE_JOB_MOUNT_H
 #define MOSIX_CKPT_MOVABLE_JOB_MOUNT_H
 
-#include <stdbool.h>
-
 /* Whether a restored job may write to a mount. */
 enum engine_access {
 	ENGINE_ACCESS_AS_DUMPED,

@@ -16,7 +16,6 @@
 #ifndef MOSIX_CKPT_MOVABLE_NUMBERED_FILES_H
 #define MOSIX_CKPT_MOVABLE_NUMBERED_FILES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -9,7 +9,6 @@
 #ifndef MOSIX_CKPT_MOVABLE_OUTSIDERS_H
 #define MOSIX_CKPT_MOVABLE_OUTSIDERS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "ckpt/process/snapshot.h"

@@ -7,8 +7,6 @@
 #ifndef MOSIX_CKPT_MOVABLE_RESOURCES_H
 #define MOSIX_CKPT_MOVABLE_RESOURCES_H
 
-#include <stdbool.h>
-
 enum purpose { PURPOSE_MOVE, PURPOSE_CHECKPOINT, PURPOSE_PARKING, PURPOSE_SPLIT, PURPOSES };
 
 /* A search looks for one verdict. It ends at its first finding, unless its verdict says "all". */

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_MOVABLE_TREE_WALKS_H
 #define MOSIX_CKPT_MOVABLE_TREE_WALKS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "ckpt/process/snapshot.h"

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_PRELOAD_EDITED_COPY_H
 #define MOSIX_CKPT_PRELOAD_EDITED_COPY_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Copies one line to @out, or what criu shall see of it. Returns false without memory. */

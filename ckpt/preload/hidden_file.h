@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_PRELOAD_HIDDEN_FILE_H
 #define MOSIX_CKPT_PRELOAD_HIDDEN_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_PRELOAD_HIDE_PAGES_H
 #define MOSIX_CKPT_PRELOAD_HIDE_PAGES_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Reads the list of hidden pages now, if there is one. Only root can open it. */

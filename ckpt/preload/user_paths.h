@@ -16,7 +16,6 @@
 #ifndef MOSIX_CKPT_PRELOAD_USER_PATHS_H
 #define MOSIX_CKPT_PRELOAD_USER_PATHS_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 int user_paths_open(int dir, const char *path, int flags, mode_t mode);

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_PROCESS_CARRIED_FILE_H
 #define MOSIX_CKPT_PROCESS_CARRIED_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/syscall.h>
 #include <unistd.h>

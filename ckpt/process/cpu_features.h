@@ -10,7 +10,6 @@
 #ifndef MOSIX_CKPT_PROCESS_CPU_FEATURES_H
 #define MOSIX_CKPT_PROCESS_CPU_FEATURES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #include "ckpt/process/elf_symbol.h"
 
 #include <elf.h>
-#include <stdbool.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -11,7 +11,6 @@
 #define MOSIX_CKPT_PROCESS_FAR_SEMAPHORE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/syscall.h>

@@ -3,8 +3,6 @@
 #ifndef MOSIX_CKPT_PROCESS_FINDINGS_H
 #define MOSIX_CKPT_PROCESS_FINDINGS_H
 
-#include <stdbool.h>
-
 struct findings {
 	/*
 	 * An obstacle makes the restore fail; anything else is a change or a warning. @text has the

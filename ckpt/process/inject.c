@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/ptrace.h>
@@ -223,7 +222,7 @@ int inject_begin_at(struct injection *in, struct call_site site, pid_t tid, unsi
 	struct user_regs_struct regs;
 	int r;
 
-	_Static_assert(sizeof(regs) == sizeof(in->saved_regs), "all registers");
+	static_assert(sizeof(regs) == sizeof(in->saved_regs), "all registers");
 	*in = (struct injection){.tid = tid, .site = site};
 	if (!site.address || thread_dispatches_calls(tid))
 		return -ENOTSUP;

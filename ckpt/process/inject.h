@@ -26,7 +26,6 @@
 #define MOSIX_CKPT_PROCESS_INJECT_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/ptrace.h>

@@ -10,7 +10,6 @@
 #ifndef MOSIX_CKPT_PROCESS_INTERRUPTED_CALLS_H
 #define MOSIX_CKPT_PROCESS_INTERRUPTED_CALLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

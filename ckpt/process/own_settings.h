@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_PROCESS_OWN_SETTINGS_H
 #define MOSIX_CKPT_PROCESS_OWN_SETTINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -52,7 +52,7 @@ struct frame {
 	uint64_t written, rdi, rsi, rdx, r10, r8, r9, rip, rsp;
 };
 
-_Static_assert(offsetof(struct frame, piece) == 16 && offsetof(struct frame, written) == 48,
+static_assert(offsetof(struct frame, piece) == 16 && offsetof(struct frame, written) == 48,
 	       "as in short_write_code.S");
 
 static bool get_type(pid_t tid, uint64_t fd, struct statx *ret)

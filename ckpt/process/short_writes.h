@@ -12,7 +12,6 @@
 #ifndef MOSIX_CKPT_PROCESS_SHORT_WRITES_H
 #define MOSIX_CKPT_PROCESS_SHORT_WRITES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <sys/user.h>

@@ -14,7 +14,6 @@
 #ifndef MOSIX_CKPT_PROCESS_SNAPSHOT_H
 #define MOSIX_CKPT_PROCESS_SNAPSHOT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

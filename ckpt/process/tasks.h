@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_PROCESS_TASKS_H
 #define MOSIX_CKPT_PROCESS_TASKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

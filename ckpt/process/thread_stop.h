@@ -10,7 +10,6 @@
 #define MOSIX_CKPT_PROCESS_THREAD_STOP_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_SOCKETS_INNER_CONNECTIONS_H
 #define MOSIX_CKPT_SOCKETS_INNER_CONNECTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

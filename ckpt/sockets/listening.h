@@ -9,7 +9,6 @@
 #ifndef MOSIX_CKPT_SOCKETS_LISTENING_H
 #define MOSIX_CKPT_SOCKETS_LISTENING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -15,7 +15,6 @@
 #ifndef MOSIX_CKPT_SOCKETS_LIVE_SOCKETS_H
 #define MOSIX_CKPT_SOCKETS_LIVE_SOCKETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -10,7 +10,6 @@
 #ifndef MOSIX_CKPT_SOCKETS_NAME_SERVICE_H
 #define MOSIX_CKPT_SOCKETS_NAME_SERVICE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Where the guest listens, below the container's directory. */

@@ -12,7 +12,6 @@
 #ifndef MOSIX_CKPT_SOCKETS_NAMED_SOCKETS_H
 #define MOSIX_CKPT_SOCKETS_NAMED_SOCKETS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* True if the socket was bound to a name that has since been removed. */

@@ -7,7 +7,6 @@
 #define MOSIX_CKPT_SOCKETS_SOCKET_TABLE_H
 
 #include <netinet/tcp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

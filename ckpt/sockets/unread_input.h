@@ -14,7 +14,6 @@
 #define MOSIX_CKPT_SOCKETS_UNREAD_INPUT_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

@@ -18,7 +18,6 @@
 #ifndef MOSIX_CKPT_STATE_REGISTER_AREAS_H
 #define MOSIX_CKPT_STATE_REGISTER_AREAS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "common/err.h"

@@ -9,7 +9,6 @@
 #ifndef MOSIX_CKPT_STATE_REGISTER_CODE_H
 #define MOSIX_CKPT_STATE_REGISTER_CODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_STATE_TERMINAL_QUEUES_H
 #define MOSIX_CKPT_STATE_TERMINAL_QUEUES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -32,7 +32,7 @@
 #define GLIBC_LIST_PLACE 0x2e0
 #define MUSL_TID_PLACE 0x30
 
-_Static_assert(sizeof(struct clock_offset) == OFFSET_SIZE &&
+static_assert(sizeof(struct clock_offset) == OFFSET_SIZE &&
 		       offsetof(struct clock_offset, words) == OFFSET_WORDS,
 	       "as in clock_shim_code.S");
 

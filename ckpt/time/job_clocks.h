@@ -21,7 +21,6 @@
 #ifndef MOSIX_CKPT_TIME_JOB_CLOCKS_H
 #define MOSIX_CKPT_TIME_JOB_CLOCKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

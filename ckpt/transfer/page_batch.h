@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_TRANSFER_PAGE_BATCH_H
 #define MOSIX_CKPT_TRANSFER_PAGE_BATCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_TRANSFER_PAGE_STORE_H
 #define MOSIX_CKPT_TRANSFER_PAGE_STORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

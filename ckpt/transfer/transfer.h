@@ -38,7 +38,6 @@
 #ifndef MOSIX_CKPT_TRANSFER_TRANSFER_H
 #define MOSIX_CKPT_TRANSFER_TRANSFER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -59,7 +59,7 @@ static bool answer_question(int sk, uid_t caller)
 	return len > 0 && send(sk, &is_open, 1, MSG_NOSIGNAL) > 0;
 }
 
-static _Noreturn void serve(int sk, uid_t caller)
+[[noreturn]] static void serve(int sk, uid_t caller)
 {
 	const uint64_t to_read_proc = CAP_BIT(CAP_SYS_PTRACE) | CAP_BIT(CAP_DAC_READ_SEARCH);
 

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CKPT_WORKER_DESTINATION_H
 #define MOSIX_CKPT_WORKER_DESTINATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_WORKER_SOURCE_H
 #define MOSIX_CKPT_WORKER_SOURCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -47,7 +47,7 @@ struct argument {
 	struct sock_filter program[TETHER_LENGTH_MAX];
 };
 
-_Static_assert(sizeof(struct argument) <= INJECT_SWAP_MAX, "it fits into an injection");
+static_assert(sizeof(struct argument) <= INJECT_SWAP_MAX, "it fits into an injection");
 
 /*
  * Stores the listener in @ret, or a negative errno if the thread goes without a tether. Returns a

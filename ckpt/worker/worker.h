@@ -6,7 +6,6 @@
 #ifndef MOSIX_CKPT_WORKER_WORKER_H
 #define MOSIX_CKPT_WORKER_WORKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

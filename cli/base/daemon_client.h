@@ -7,7 +7,6 @@
 #define MOSIX_CLI_BASE_DAEMON_CLIENT_H
 
 #include <poll.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 #include "common/net/channel.h"

@@ -7,7 +7,6 @@
 #define MOSIX_CLI_BASE_HUMAN_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

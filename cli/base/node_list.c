@@ -3,7 +3,6 @@
 #include "cli/base/node_list.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

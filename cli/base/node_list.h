@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_BASE_NODE_LIST_H
 #define MOSIX_CLI_BASE_NODE_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

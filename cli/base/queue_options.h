@@ -4,7 +4,6 @@
 #define MOSIX_CLI_BASE_QUEUE_OPTIONS_H
 
 #include <argp.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"

@@ -2,7 +2,6 @@
 /* Sorts the words of the command line; see run_options.h. */
 #include "cli/batch/run_options.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "cli/run/command/options.h"

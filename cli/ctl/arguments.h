@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_CTL_ARGUMENTS_H
 #define MOSIX_CLI_CTL_ARGUMENTS_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "cli/ctl/core/ctl.h"

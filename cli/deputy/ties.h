@@ -3,8 +3,6 @@
 #ifndef MOSIX_CLI_DEPUTY_TIES_H
 #define MOSIX_CLI_DEPUTY_TIES_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 /*

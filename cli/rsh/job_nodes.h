@@ -4,7 +4,6 @@
 #define MOSIX_CLI_RSH_JOB_NODES_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 #include "common/err.h"
 

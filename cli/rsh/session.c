@@ -23,7 +23,7 @@
 static const char *const node_variables[] = {"CUDA_VISIBLE_DEVICES", "CUDA_DEVICE_ORDER",
 					     "ROCR_VISIBLE_DEVICES", "MOSIX_GPUS", "TMPDIR"};
 
-static _Noreturn void fail(const char *action, const char *what)
+[[noreturn]] static void fail(const char *action, const char *what)
 {
 	const int error = errno;
 	struct utsname u = {0};
@@ -35,7 +35,7 @@ static _Noreturn void fail(const char *action, const char *what)
 	_exit(RSH_EXIT_FAILED);
 }
 
-static _Noreturn void become_shell(const struct rsh_request *r, const int fds[PUMP_STREAMS])
+[[noreturn]] static void become_shell(const struct rsh_request *r, const int fds[PUMP_STREAMS])
 {
 	const char *values[ARRAY_SIZE(node_variables)];
 

@@ -11,7 +11,7 @@
 #include "common/net/cluster_key.h"
 #include "common/number.h"
 
-_Static_assert(2 * RSH_CANDIDATES <= KEY_SIZE, "each port takes two bytes of a key");
+static_assert(2 * RSH_CANDIDATES <= KEY_SIZE, "each port takes two bytes of a key");
 
 static bool parse_key(const char *text, uint8_t ret[KEY_SIZE])
 {

@@ -25,7 +25,6 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_H
 #define MOSIX_CLI_RUN_DEPUTY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/run/command/options.h"

@@ -103,7 +103,7 @@ uint32_t variable_number(const char *name)
 
 /* ------------------------------------------------------------------ options */
 
-static _Noreturn void print_help(const struct slurm_option *table, size_t count)
+[[noreturn]] static void print_help(const struct slurm_option *table, size_t count)
 {
 	static const char *const endings[] = {"", "=VALUE", "=LIST", "[=VALUE]"};
 
@@ -118,7 +118,7 @@ static _Noreturn void print_help(const struct slurm_option *table, size_t count)
 	exit(fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
-static _Noreturn void refuse_option(int key, char **argv, const char *where)
+[[noreturn]] static void refuse_option(int key, char **argv, const char *where)
 {
 	const char *word = argv[optind - 1];
 	const char *name = optopt > 0 && optopt < FIRST_KEY

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_SLURM_COMMAND_H
 #define MOSIX_CLI_SLURM_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "cli/base/daemon_client.h"
@@ -25,9 +24,9 @@ int srun_main(int argc, char **argv);
 
 void say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* Exits with 1, as Slurm's commands do. */
-_Noreturn void fail(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void fail(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* For a malformed option, after which Slurm's sbatch and srun exit with 255. */
-_Noreturn void fail_syntax(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void fail_syntax(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* Returns @memory, and keeps it reachable. Fails if it is NULL. */
 void *keep(void *memory) __attribute__((returns_nonnull));

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_SLURM_DIRECTIVES_H
 #define MOSIX_CLI_SLURM_DIRECTIVES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/err.h"

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_SLURM_JOB_LIST_H
 #define MOSIX_CLI_SLURM_JOB_LIST_H
 
-#include <stdbool.h>
 #include <time.h>
 
 #include "proto/mosix.pb-c.h"

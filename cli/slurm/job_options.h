@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_SLURM_JOB_OPTIONS_H
 #define MOSIX_CLI_SLURM_JOB_OPTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Those of sbatch alone come first, and those of srun alone last. */
@@ -79,7 +78,7 @@ void job_options_check(const struct job_options *o);
 void job_options_warn(const struct job_options *o);
 
 /* Fails with the option's name and value, and with what it should be like. */
-_Noreturn void job_option_refuse(const struct job_options *o, enum job_option option,
+[[noreturn]] void job_option_refuse(const struct job_options *o, enum job_option option,
 				 const char *advice);
 /* Returns the option's positive number, or 0 if it is not given. Of a range, it takes the start. */
 uint32_t job_option_number(const struct job_options *o, enum job_option option);

@@ -213,7 +213,7 @@ static struct job_files files_of(const struct step *s, const struct task *t)
 	return files;
 }
 
-static _Noreturn void become_task(const struct step *s, const struct task *t)
+[[noreturn]] static void become_task(const struct step *s, const struct task *t)
 {
 	const struct job_files files = files_of(s, t);
 

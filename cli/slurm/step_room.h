@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_SLURM_STEP_ROOM_H
 #define MOSIX_CLI_SLURM_STEP_ROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct step_need {

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_SLURM_VALUES_H
 #define MOSIX_CLI_SLURM_VALUES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CLI_SLURM_WRAPPER_H
 #define MOSIX_CLI_SLURM_WRAPPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/slurm/values.h"

@@ -2,7 +2,6 @@
 /* Checks the host, the origin and the token of a request; see access.h. */
 #include "cli/web/access.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "common/array.h"

@@ -7,8 +7,6 @@
 #ifndef MOSIX_CLI_WEB_COMMANDS_H
 #define MOSIX_CLI_WEB_COMMANDS_H
 
-#include <stdbool.h>
-
 #define WEB_OPTIONS_MAX 6
 #define WEB_OPERANDS_MAX 2
 

@@ -13,7 +13,6 @@
 #ifndef MOSIX_COMMON_CHECKPOINT_HEAD_H
 #define MOSIX_COMMON_CHECKPOINT_HEAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -12,8 +12,8 @@
 #include "common/cleanup.h"
 #include "common/net/seal.h"
 
-_Static_assert(CHECKPOINT_SIGNATURE == SEAL_TAG, "the signature is a tag");
-_Static_assert(CHECKPOINT_ID_SIZE >= SEAL_NONCE, "the random id is the nonce");
+static_assert(CHECKPOINT_SIGNATURE == SEAL_TAG, "the signature is a tag");
+static_assert(CHECKPOINT_ID_SIZE >= SEAL_NONCE, "the random id is the nonce");
 
 int checkpoint_derive_key(const Mosix__CheckpointHead *fields, const uint8_t from[KEY_SIZE],
 			  const char *purpose, uint8_t ret[KEY_SIZE])

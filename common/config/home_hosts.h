@@ -8,7 +8,6 @@
 #define MOSIX_COMMON_CONFIG_HOME_HOSTS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define HOSTS_FILE "/etc/hosts"

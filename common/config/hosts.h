@@ -7,7 +7,6 @@
 #define MOSIX_COMMON_CONFIG_HOSTS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct host;

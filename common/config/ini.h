@@ -6,8 +6,6 @@
 #ifndef MOSIX_COMMON_CONFIG_INI_H
 #define MOSIX_COMMON_CONFIG_INI_H
 
-#include <stdbool.h>
-
 enum ini_kind {
 	INI_NOTHING,      /* an empty line, or a comment */
 	INI_SECTION,      /* [name] rest */

@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_CONFIG_NODE_CONFIG_H
 #define MOSIX_COMMON_CONFIG_NODE_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/config/exports.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_COMMON_CONFIG_QUANTITY_H
 #define MOSIX_COMMON_CONFIG_QUANTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The unit of a result, and of a number that is typed without a unit. */

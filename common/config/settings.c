@@ -405,7 +405,7 @@ static const struct {
 };
 
 #define KEYS ARRAY_SIZE(keys)
-_Static_assert(KEYS <= KEYS_MAX, "reader.seen is too small");
+static_assert(KEYS <= KEYS_MAX, "reader.seen is too small");
 
 /* ------------------------------------------------------------------ lines */
 

@@ -8,7 +8,6 @@
 #define MOSIX_COMMON_CONFIG_SETTINGS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_CONFIG_TEXT_FILE_H
 #define MOSIX_COMMON_CONFIG_TEXT_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/err.h"

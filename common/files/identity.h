@@ -8,7 +8,6 @@
 #ifndef MOSIX_COMMON_FILES_IDENTITY_H
 #define MOSIX_COMMON_FILES_IDENTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>

@@ -6,8 +6,6 @@
 #ifndef MOSIX_COMMON_FILES_MOUNT_POINT_H
 #define MOSIX_COMMON_FILES_MOUNT_POINT_H
 
-#include <stdbool.h>
-
 #define MOUNT_TYPE_AUTOFS "autofs"
 #define MOUNT_TYPE_MFS "fuse.mfs"
 

@@ -3,7 +3,6 @@
 #include "common/files/sparse_copy.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>

@@ -7,7 +7,6 @@
 #ifndef MOSIX_COMMON_MFS_JOB_MARKS_H
 #define MOSIX_COMMON_MFS_JOB_MARKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef MOSIX_COMMON_MFS_LOST_COPIES_H
 #define MOSIX_COMMON_MFS_LOST_COPIES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns 0 or a negative errno. */

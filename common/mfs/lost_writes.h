@@ -9,7 +9,6 @@
 #ifndef MOSIX_COMMON_MFS_LOST_WRITES_H
 #define MOSIX_COMMON_MFS_LOST_WRITES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

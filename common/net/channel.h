@@ -16,7 +16,6 @@
 #ifndef MOSIX_COMMON_NET_CHANNEL_H
 #define MOSIX_COMMON_NET_CHANNEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

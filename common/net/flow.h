@@ -7,7 +7,6 @@
 #define MOSIX_COMMON_NET_FLOW_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -7,7 +7,6 @@
 #define MOSIX_COMMON_NET_IP_PACKET_H
 
 #include <netinet/tcp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #define MOSIX_COMMON_NET_JOB_ADDRESS_H
 
 #include <arpa/inet.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define JOB_ADDRESS_PREFIX6 96 /* bits of the IPv6 address that all jobs have in common */

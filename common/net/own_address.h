@@ -7,7 +7,6 @@
 #define MOSIX_COMMON_NET_OWN_ADDRESS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 /* Calls @take for each address until it returns false. Returns 0 or a negative errno. */
 int own_address_each(bool (*take)(void *arg, struct in_addr addr), void *arg);

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <gcrypt.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 struct seal {

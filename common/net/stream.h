@@ -15,7 +15,6 @@
 #ifndef MOSIX_COMMON_NET_STREAM_H
 #define MOSIX_COMMON_NET_STREAM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -7,7 +7,6 @@
 #include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define AES_KEY_SIZE 16

@@ -9,7 +9,6 @@
 #ifndef MOSIX_COMMON_NET_TLS_RECORD_H
 #define MOSIX_COMMON_NET_TLS_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

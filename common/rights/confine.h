@@ -7,7 +7,6 @@
 #ifndef MOSIX_COMMON_RIGHTS_CONFINE_H
 #define MOSIX_COMMON_RIGHTS_CONFINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -8,7 +8,6 @@
 #define MOSIX_COMMON_SYSTEM_CGROUP_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -7,7 +7,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_CGROUP_LIMITS_H
 #define MOSIX_COMMON_SYSTEM_CGROUP_LIMITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/system/kernel_file.h"

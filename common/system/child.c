@@ -81,7 +81,7 @@ pid_t child_fork(const struct child_setup *setup, int *ret_pidfd)
 
 pid_t child_vfork(int (*fn)(void *arg), void *arg)
 {
-	_Alignas(16) char stack[VFORK_STACK_BYTES];
+	alignas(16) char stack[VFORK_STACK_BYTES];
 	sigset_t all, before;
 	pid_t pid;
 

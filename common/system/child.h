@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_CHILD_H
 #define MOSIX_COMMON_SYSTEM_CHILD_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The exit code of a child that could not be set up, or could not execute its program. */

@@ -10,7 +10,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_CPU_DEMAND_H
 #define MOSIX_COMMON_SYSTEM_CPU_DEMAND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

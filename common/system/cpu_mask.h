@@ -3,7 +3,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_CPU_MASK_H
 #define MOSIX_COMMON_SYSTEM_CPU_MASK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

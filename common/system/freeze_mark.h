@@ -7,7 +7,6 @@
 #define MOSIX_COMMON_SYSTEM_FREEZE_MARK_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/xattr.h>
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_HELD_CALL_H
 #define MOSIX_COMMON_SYSTEM_HELD_CALL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_KERNEL_FILE_H
 #define MOSIX_COMMON_SYSTEM_KERNEL_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reads a small kernel file into @buf, truncated to fit. Returns false if it cannot be read. */

@@ -3,7 +3,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_KERNEL_VERSION_H
 #define MOSIX_COMMON_SYSTEM_KERNEL_VERSION_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/utsname.h>

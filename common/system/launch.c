@@ -37,14 +37,14 @@
 #define MAILBOXES 4 /* further children that start at the same time copy all descriptors */
 
 struct child {
-	_Alignas(16) char stack[16384];
+	alignas(16) char stack[16384];
 	atomic_int shares_memory;      /* the kernel clears it at execve() or exit */
 	volatile int64_t closes_by_ms; /* 0 once it has closed our descriptors */
 	int fds[LAUNCH_FDS_MAX];
 	size_t fd_count;
 	int mailbox; /* or -1 */
 	struct msghdr mail;
-	_Alignas(struct cmsghdr) char rights[CMSG_SPACE(LAUNCH_FDS_MAX * sizeof(int))];
+	alignas(struct cmsghdr) char rights[CMSG_SPACE(LAUNCH_FDS_MAX * sizeof(int))];
 	char **argv;
 	const char **envp; /* the C library never frees these strings */
 	char message[512]; /* for the log; the child appends the reason */

@@ -7,7 +7,6 @@
 #define MOSIX_COMMON_SYSTEM_MOUNT_ATTRIBUTES_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/mount.h>
 #include <sys/stat.h>

@@ -3,7 +3,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_MOUNTINFO_H
 #define MOSIX_COMMON_SYSTEM_MOUNTINFO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_OLD_CODE_H
 #define MOSIX_COMMON_SYSTEM_OLD_CODE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum old_code {

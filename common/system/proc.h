@@ -7,7 +7,6 @@
 #define MOSIX_COMMON_SYSTEM_PROC_H
 
 #include <dirent.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/resource.h>
 #include <sys/types.h>

@@ -7,7 +7,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_PROC_FILES_H
 #define MOSIX_COMMON_SYSTEM_PROC_FILES_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "common/system/proc_maps.h"

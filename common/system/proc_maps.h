@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_PROC_MAPS_H
 #define MOSIX_COMMON_SYSTEM_PROC_MAPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

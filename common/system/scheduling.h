@@ -9,7 +9,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_SCHEDULING_H
 #define MOSIX_COMMON_SYSTEM_SCHEDULING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #include "common/system/sock_diag.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <linux/inet_diag.h>
@@ -55,7 +54,7 @@ static int read_message(const struct sock_diag_reader *reader, struct nlmsghdr *
 
 static int read_datagram(int fd, int flags, struct answer *a)
 {
-	_Alignas(8) char buf[DATAGRAM_MAX];
+	alignas(8) char buf[DATAGRAM_MAX];
 	struct nlmsghdr *h = (struct nlmsghdr *)buf;
 	ssize_t left = TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), flags));
 

@@ -9,7 +9,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,7 +100,7 @@ static bool enter_attribute(const char **p, size_t *len, uint16_t type)
 static int find_family(int fd, uint16_t *ret)
 {
 	static const char name[] = TASKSTATS_GENL_NAME;
-	_Alignas(8) char buf[REPLY_MAX];
+	alignas(8) char buf[REPLY_MAX];
 	const char *p;
 	size_t len;
 	int r;
@@ -118,7 +117,7 @@ static int find_family(int fd, uint16_t *ret)
 
 static int times_netlink(const struct task_times_source *s, pid_t pid, struct times *ret)
 {
-	_Alignas(8) char buf[REPLY_MAX];
+	alignas(8) char buf[REPLY_MAX];
 	uint32_t number = (uint32_t)pid;
 	uint64_t t[2];
 	const char *p;

@@ -3,7 +3,6 @@
 #ifndef MOSIX_COMMON_SYSTEM_WALKERS_H
 #define MOSIX_COMMON_SYSTEM_WALKERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define WALKER_COMMAND_MAX (6u << 20) /* the kernel's limit */

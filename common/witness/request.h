@@ -6,7 +6,6 @@
 #ifndef MOSIX_COMMON_WITNESS_REQUEST_H
 #define MOSIX_COMMON_WITNESS_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
 

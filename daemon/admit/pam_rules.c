@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <security/pam_appl.h>
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/mount.h>

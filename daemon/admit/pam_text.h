@@ -4,7 +4,6 @@
 #define MOSIX_DAEMON_ADMIT_PAM_TEXT_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #define PAM_TEXT_FILES_MAX 32

@@ -3,7 +3,6 @@
 #ifndef MOSIX_DAEMON_API_JOB_OUTPUT_H
 #define MOSIX_DAEMON_API_JOB_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct mosixd;

@@ -6,7 +6,6 @@
 #ifndef MOSIX_DAEMON_API_METRICS_H
 #define MOSIX_DAEMON_API_METRICS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/api/metrics_write.h"

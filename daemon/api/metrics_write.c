@@ -4,7 +4,6 @@
 
 #include <math.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define EXACT_MAX 9007199254740992.0 /* 2^53: a double holds smaller integers exactly */

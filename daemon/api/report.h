@@ -6,7 +6,6 @@
 #ifndef MOSIX_DAEMON_API_REPORT_H
 #define MOSIX_DAEMON_API_REPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "policy/gossip/gossip.h"

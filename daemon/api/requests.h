@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_API_REQUESTS_H
 #define MOSIX_DAEMON_API_REQUESTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/cluster/requester.h"

@@ -7,8 +7,6 @@
 #ifndef MOSIX_DAEMON_BALANCE_ADMIN_COMMANDS_H
 #define MOSIX_DAEMON_BALANCE_ADMIN_COMMANDS_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 #include "proto/mosix.pb-c.h"
 

@@ -8,7 +8,6 @@
 #ifndef MOSIX_DAEMON_BALANCE_BALANCER_H
 #define MOSIX_DAEMON_BALANCE_BALANCER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -4,7 +4,6 @@
 #define MOSIX_DAEMON_BALANCE_BALANCER_PRIV_H
 
 #include <ev.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/balance/balancer.h"

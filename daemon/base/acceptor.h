@@ -8,7 +8,6 @@
 
 #include <ev.h>
 #include <netinet/in.h>
-#include <stdbool.h>
 
 struct acceptor {
 	struct ev_io io; /* the owner may stop it while it wants no more connections */

@@ -7,7 +7,6 @@
 #define MOSIX_DAEMON_BASE_ADMIN_STATE_H
 
 #include <ev.h>
-#include <stdbool.h>
 
 #include "common/config/settings.h"
 

@@ -7,7 +7,6 @@
 #define MOSIX_DAEMON_BASE_CLIENTS_H
 
 #include <ev.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -9,7 +9,6 @@
 
 #include <ev.h>
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/net/channel.h"

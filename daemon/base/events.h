@@ -9,7 +9,6 @@
 #ifndef MOSIX_DAEMON_BASE_EVENTS_H
 #define MOSIX_DAEMON_BASE_EVENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

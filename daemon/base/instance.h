@@ -3,7 +3,6 @@
 #ifndef MOSIX_DAEMON_BASE_INSTANCE_H
 #define MOSIX_DAEMON_BASE_INSTANCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

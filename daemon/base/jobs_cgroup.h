@@ -10,7 +10,6 @@
 #ifndef MOSIX_DAEMON_BASE_JOBS_CGROUP_H
 #define MOSIX_DAEMON_BASE_JOBS_CGROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_BASE_PROCESS_H
 #define MOSIX_DAEMON_BASE_PROCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -8,7 +8,6 @@
 #define MOSIX_DAEMON_BASE_REPLACEMENT_H
 
 #include <ev.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "common/err.h"

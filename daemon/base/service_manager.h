@@ -6,8 +6,6 @@
 #ifndef MOSIX_DAEMON_BASE_SERVICE_MANAGER_H
 #define MOSIX_DAEMON_BASE_SERVICE_MANAGER_H
 
-#include <stdbool.h>
-
 /* True if a service manager has started the daemon, and so starts it again after a failure. */
 bool has_service_manager(void);
 

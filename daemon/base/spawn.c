@@ -15,7 +15,7 @@
 #include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 
-_Static_assert(1 + SPAWN_MORE_MAX <= LAUNCH_FDS_MAX, "all descriptors fit");
+static_assert(1 + SPAWN_MORE_MAX <= LAUNCH_FDS_MAX, "all descriptors fit");
 
 int spawn_process(const struct mosixd *d, struct process *ret, const struct spawn *s)
 {

@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_BASE_USER_CGROUP_H
 #define MOSIX_DAEMON_BASE_USER_CGROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

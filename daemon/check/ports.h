@@ -7,7 +7,6 @@
 #define MOSIX_DAEMON_CHECK_PORTS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/net/cluster_key.h"

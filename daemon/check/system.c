@@ -3,7 +3,6 @@
 #include "daemon/check/system.h"
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "common/cleanup.h"

@@ -13,8 +13,6 @@
 #ifndef MOSIX_DAEMON_HOME_DEAD_NODES_H
 #define MOSIX_DAEMON_HOME_DEAD_NODES_H
 
-#include <stdbool.h>
-
 struct mosixd;
 struct node;
 

@@ -6,8 +6,6 @@
 #ifndef MOSIX_DAEMON_CLUSTER_DIAL_H
 #define MOSIX_DAEMON_CLUSTER_DIAL_H
 
-#include <stdbool.h>
-
 struct dial;
 struct node;
 struct peer;

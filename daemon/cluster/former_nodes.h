@@ -9,7 +9,6 @@
 #define MOSIX_DAEMON_CLUSTER_FORMER_NODES_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/config/settings.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_CLUSTER_IDENTITY_H
 #define MOSIX_DAEMON_CLUSTER_IDENTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

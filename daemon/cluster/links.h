@@ -8,7 +8,6 @@
 #ifndef MOSIX_DAEMON_CLUSTER_LINKS_H
 #define MOSIX_DAEMON_CLUSTER_LINKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 
 #include <netinet/in.h>
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uthash.h>

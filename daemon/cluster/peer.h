@@ -7,7 +7,6 @@
 #define MOSIX_DAEMON_CLUSTER_PEER_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct conn;

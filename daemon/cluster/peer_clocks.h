@@ -11,7 +11,6 @@
 #ifndef MOSIX_DAEMON_CLUSTER_PEER_CLOCKS_H
 #define MOSIX_DAEMON_CLUSTER_PEER_CLOCKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

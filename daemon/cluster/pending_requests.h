@@ -7,7 +7,6 @@
 #define MOSIX_DAEMON_CLUSTER_PENDING_REQUESTS_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef MOSIX_DAEMON_CLUSTER_REQUESTER_H
 #define MOSIX_DAEMON_CLUSTER_REQUESTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"

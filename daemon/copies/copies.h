@@ -9,7 +9,6 @@
 
 #include <ev.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uthash.h>
 

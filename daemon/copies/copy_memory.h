@@ -3,7 +3,6 @@
 #ifndef MOSIX_DAEMON_COPIES_COPY_MEMORY_H
 #define MOSIX_DAEMON_COPIES_COPY_MEMORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "job/container/memory_use.h"

@@ -3,8 +3,6 @@
 #ifndef MOSIX_DAEMON_COPIES_MFS_NOTICES_H
 #define MOSIX_DAEMON_COPIES_MFS_NOTICES_H
 
-#include <stdbool.h>
-
 #include "proto/mosix.pb-c.h"
 
 struct mosixd;

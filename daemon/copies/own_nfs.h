@@ -6,8 +6,6 @@
 #ifndef MOSIX_DAEMON_COPIES_OWN_NFS_H
 #define MOSIX_DAEMON_COPIES_OWN_NFS_H
 
-#include <stdbool.h>
-
 #include "common/system/mountinfo.h"
 #include "proto/mosix.pb-c.h"
 

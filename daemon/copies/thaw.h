@@ -7,7 +7,6 @@
 #define MOSIX_DAEMON_COPIES_THAW_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct copy;

@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_HOME_CHECKPOINTS_H
 #define MOSIX_DAEMON_HOME_CHECKPOINTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_DAEMON_HOME_FAMILY_H
 #define MOSIX_DAEMON_HOME_FAMILY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

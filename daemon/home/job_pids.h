@@ -3,7 +3,6 @@
 #ifndef MOSIX_DAEMON_HOME_JOB_PIDS_H
 #define MOSIX_DAEMON_HOME_JOB_PIDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

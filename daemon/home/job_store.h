@@ -11,7 +11,6 @@
 #define MOSIX_DAEMON_HOME_JOB_STORE_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -4,7 +4,6 @@
 #define MOSIX_DAEMON_HOME_JOBS_H
 
 #include <ev.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uthash.h>
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_DAEMON_HOME_KILL_ROUTING_H
 #define MOSIX_DAEMON_HOME_KILL_ROUTING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_HOME_USER_NAMES_H
 #define MOSIX_DAEMON_HOME_USER_NAMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_DAEMON_MEMORY_PARK_REQUEST_H
 #define MOSIX_DAEMON_MEMORY_PARK_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"

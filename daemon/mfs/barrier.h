@@ -8,7 +8,6 @@
 #ifndef MOSIX_DAEMON_MFS_BARRIER_H
 #define MOSIX_DAEMON_MFS_BARRIER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"

@@ -4,7 +4,6 @@
 #define MOSIX_DAEMON_MOVES_MOVE_PRIV_H
 
 #include <ev.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <utlist.h>
 

@@ -27,7 +27,7 @@
 #define JOB_CANNOT_MOVE \
 	(JOB_LOCKED | JOB_MOVING | JOB_UNMOVABLE | JOB_STAYS | JOB_LISTENS | JOB_PULLED)
 
-_Static_assert(WISHES_MAX <= 64, "each wish has a bit");
+static_assert(WISHES_MAX <= 64, "each wish has a bit");
 
 struct wishing_home {
 	uint32_t number;

@@ -3,8 +3,6 @@
 #ifndef MOSIX_DAEMON_QUEUE_VARIABLES_H
 #define MOSIX_DAEMON_QUEUE_VARIABLES_H
 
-#include <stdbool.h>
-
 #include "proto/mosix.pb-c.h"
 
 struct node;

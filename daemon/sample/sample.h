@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_SAMPLE_SAMPLE_H
 #define MOSIX_DAEMON_SAMPLE_SAMPLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -8,7 +8,6 @@
 #ifndef MOSIX_DAEMON_SAMPLE_TCP_BYTES_H
 #define MOSIX_DAEMON_SAMPLE_TCP_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

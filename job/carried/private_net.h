@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_CARRIED_PRIVATE_NET_H
 #define MOSIX_JOB_CARRIED_PRIVATE_NET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/net/flow.h"

@@ -104,7 +104,7 @@ static const struct {
 	{SYS_chown, 0},    {SYS_fchownat, 1},   {SYS_utimensat, 1}, {SYS_statfs, 0},
 };
 
-_Static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) +
+static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) +
 			       ARRAY_SIZE(path_calls) + ARRAY_SIZE(input_calls) + 2 * RANGES_MAX +
 			       24 <=
 		       TRAPS_LENGTH_MAX,

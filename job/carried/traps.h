@@ -10,7 +10,6 @@
 #ifndef MOSIX_JOB_CARRIED_TRAPS_H
 #define MOSIX_JOB_CARRIED_TRAPS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <linux/filter.h>

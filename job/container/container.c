@@ -376,7 +376,7 @@ static int fill_run(const char *run)
 
 enum { OWN_SYS, OWN_RUN, OWN_DEV, OWN_PTS, OWN_SHM };
 
-_Static_assert(CONTAINER_TTY_GROUP == 5, "as in the options of devpts");
+static_assert(CONTAINER_TTY_GROUP == 5, "as in the options of devpts");
 
 /* The file systems that each node provides itself. */
 static const struct own_mount {

@@ -18,7 +18,6 @@
 #define MOSIX_JOB_CONTAINER_CONTAINER_H
 
 #include <dirent.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -11,7 +11,7 @@
 #include "common/cleanup.h"
 #include "common/net/message.h"
 
-_Static_assert((int)INIT_COPY == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
+static_assert((int)INIT_COPY == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
 		       (int)INIT_STREAM == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
 		       (int)INIT_REAL == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL &&
 		       (int)INIT_TOKENS == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_TOKENS,

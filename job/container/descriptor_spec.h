@@ -3,7 +3,6 @@
 #ifndef MOSIX_JOB_CONTAINER_DESCRIPTOR_SPEC_H
 #define MOSIX_JOB_CONTAINER_DESCRIPTOR_SPEC_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -8,7 +8,6 @@
 #ifndef MOSIX_JOB_CONTAINER_HOME_MOUNTS_H
 #define MOSIX_JOB_CONTAINER_HOME_MOUNTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/system/mountinfo.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_JOB_CONTAINER_IPC_NAMES_H
 #define MOSIX_JOB_CONTAINER_IPC_NAMES_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "job/container/container.h"

@@ -9,7 +9,6 @@
 #ifndef MOSIX_JOB_CONTAINER_MEMORY_USE_H
 #define MOSIX_JOB_CONTAINER_MEMORY_USE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,8 +6,6 @@
 #ifndef MOSIX_JOB_CONTAINER_MOUNT_ORIGINS_H
 #define MOSIX_JOB_CONTAINER_MOUNT_ORIGINS_H
 
-#include <stdbool.h>
-
 /* NULL is the empty list. */
 struct mount_origins;
 

@@ -10,7 +10,6 @@
 #ifndef MOSIX_JOB_CONTAINER_NETWORK_H
 #define MOSIX_JOB_CONTAINER_NETWORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

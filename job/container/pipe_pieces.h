@@ -7,7 +7,6 @@
 #ifndef MOSIX_JOB_CONTAINER_PIPE_PIECES_H
 #define MOSIX_JOB_CONTAINER_PIPE_PIECES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

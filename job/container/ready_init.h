@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_CONTAINER_READY_INIT_H
 #define MOSIX_JOB_CONTAINER_READY_INIT_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "job/container/container.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_JOB_CONTAINER_STDIO_ENDS_H
 #define MOSIX_JOB_CONTAINER_STDIO_ENDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/ioctl.h>

@@ -19,7 +19,7 @@
 
 #define STDIO_VERSION 2u /* checkpoints may hold version 1, which has no extra streams */
 
-_Static_assert(ENGINE_INHERIT_MAX == STDIO_INHERIT_MAX + CARRIED_MAX, "all that a job inherits");
+static_assert(ENGINE_INHERIT_MAX == STDIO_INHERIT_MAX + CARRIED_MAX, "all that a job inherits");
 
 int stdio_freeze(struct stdio *s, struct endpoint *ep)
 {

@@ -7,7 +7,6 @@
 #ifndef MOSIX_JOB_CONTAINER_USAGE_H
 #define MOSIX_JOB_CONTAINER_USAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/system/task_times.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_GPUS_LD_CACHE_H
 #define MOSIX_JOB_GPUS_LD_CACHE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_GUEST_DAEMON_CONNECTION_H
 #define MOSIX_JOB_GUEST_DAEMON_CONNECTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/net/channel.h"

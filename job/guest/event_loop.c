@@ -3,7 +3,6 @@
 #include "job/guest/event_loop.h"
 
 #include <poll.h>
-#include <stdbool.h>
 
 #include "common/fd.h"
 

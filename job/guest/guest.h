@@ -22,7 +22,6 @@
 #define MOSIX_JOB_GUEST_GUEST_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "job/guest/daemon_connection.h"

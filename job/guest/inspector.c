@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdalign.h>
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
@@ -81,7 +80,7 @@ static int give_up_root(const struct job_copy *c, enum inspector_rights rights)
 				rights == INSPECTOR_TRACES ? CALLS_OF_TRACER : CALLS_OF_AGENT);
 }
 
-__attribute__((noreturn)) static void answer_questions(const struct inspector *i, int sk)
+[[noreturn]] static void answer_questions(const struct inspector *i, int sk)
 {
 	const struct inspection *kind = i->kind;
 	struct packet question, answer;

@@ -12,7 +12,6 @@
 #define MOSIX_JOB_GUEST_INSPECTOR_H
 
 #include <ev.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "job/guest/job_copy.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_GUEST_JOB_COPY_H
 #define MOSIX_JOB_GUEST_JOB_COPY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

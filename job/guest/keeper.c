@@ -17,7 +17,7 @@
 #include "common/system/cgroup.h"
 #include "common/system/child.h"
 
-__attribute__((noreturn)) static void keep_job(int sk, int timer, const char *cgroup)
+[[noreturn]] static void keep_job(int sk, int timer, const char *cgroup)
 {
 	struct pollfd p[2] = {{.fd = sk}, {.fd = timer, .events = POLLIN}};
 	uint64_t ticks;

@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_GUEST_KEEPER_H
 #define MOSIX_JOB_GUEST_KEEPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,9 +6,7 @@
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdalign.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +25,7 @@
 #define RETRY_SECONDS 10.0
 
 /* glibc's other name for clone(). ThreadSanitizer replaces the usual one, and assumes a fork. */
-extern __typeof__(clone) plain_clone __asm__("__clone");
+extern typeof(clone) plain_clone __asm__("__clone");
 
 static struct {
 	int guest, pidfd; /* pidfds of the two processes */

@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_INIT_ENTRY_H
 #define MOSIX_JOB_INIT_ENTRY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ENTRY_TTY (-2)

@@ -26,7 +26,6 @@
 #ifndef MOSIX_JOB_INIT_INIT_H
 #define MOSIX_JOB_INIT_INIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -15,7 +15,7 @@
 /* init_fail() writes to this descriptor. It is INIT_ERROR_FD until the job needs that number. */
 extern int init_error_fd;
 
-_Noreturn void init_fail(enum init_stage stage, uint32_t detail, int error);
+[[noreturn]] void init_fail(enum init_stage stage, uint32_t detail, int error);
 /* Takes the user and the groups of the job, for good. */
 void init_become_user(const struct init_spec *s);
 

@@ -80,7 +80,7 @@ static bool lists_key(const char *path)
 	return false;
 }
 
-static _Noreturn void end_job(bool has_others)
+[[noreturn]] static void end_job(bool has_others)
 {
 	report.end.killed_others |= has_others;
 	report.end.other_pid = job.other_pid;

@@ -230,7 +230,7 @@ static void install_tether(const struct init_spec *s)
 		init_fail(INIT_STAGE_CREDENTIALS, 1, errno);
 }
 
-static _Noreturn void exec_program(const struct init_spec *s, int tty)
+[[noreturn]] static void exec_program(const struct init_spec *s, int tty)
 {
 	if (!s->follows_group || getppid() == 1)
 		(void)setpgid(0, 0);
@@ -351,7 +351,7 @@ static void follow_program(pid_t program)
 	}
 }
 
-static _Noreturn void be_parent(struct loaded_spec *l, int tty)
+[[noreturn]] static void be_parent(struct loaded_spec *l, int tty)
 {
 	const bool adopts = l->spec.adopts;
 	pid_t program;

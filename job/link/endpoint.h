@@ -34,7 +34,6 @@
 #ifndef MOSIX_JOB_LINK_ENDPOINT_H
 #define MOSIX_JOB_LINK_ENDPOINT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

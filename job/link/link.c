@@ -3,7 +3,6 @@
 #include "job/link/link.h"
 
 #include <errno.h>
-#include <stdbool.h>
 
 #include "common/pack.h"
 

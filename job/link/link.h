@@ -80,7 +80,6 @@
 #ifndef MOSIX_JOB_LINK_LINK_H
 #define MOSIX_JOB_LINK_LINK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

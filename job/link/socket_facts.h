@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_LINK_SOCKET_FACTS_H
 #define MOSIX_JOB_LINK_SOCKET_FACTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/un.h>

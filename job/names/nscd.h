@@ -11,7 +11,6 @@
 #ifndef MOSIX_JOB_NAMES_NSCD_H
 #define MOSIX_JOB_NAMES_NSCD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef MOSIX_JOB_SCRATCH_FOLDER_H
 #define MOSIX_JOB_SCRATCH_FOLDER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "common/config/settings.h"

@@ -30,9 +30,9 @@ union handler {
 };
 
 static void (*_Atomic handlers[32])(int sig);
-static _Thread_local _Atomic uint64_t caught __attribute__((tls_model("initial-exec")));
-static __typeof__(sigaction) *real_sigaction;
-static __typeof__(signal) *real_signal;
+static thread_local _Atomic uint64_t caught __attribute__((tls_model("initial-exec")));
+static typeof(sigaction) *real_sigaction;
+static typeof(signal) *real_signal;
 
 static void run(size_t index, int sig, siginfo_t *info, void *context)
 {
@@ -42,7 +42,7 @@ static void run(size_t index, int sig, siginfo_t *info, void *context)
 
 EACH_STUB(DEFINE)
 static const union handler stubs[] = {EACH_STUB(LIST)};
-_Static_assert(ARRAY_SIZE(stubs) == ARRAY_SIZE(handlers), "a stub for each");
+static_assert(ARRAY_SIZE(stubs) == ARRAY_SIZE(handlers), "a stub for each");
 
 /* Another library's constructor may call us before this has run. */
 __attribute__((constructor)) static void find_real(void)

@@ -9,7 +9,6 @@
 #ifndef MOSIX_JOB_SPLIT_CAUGHT_SIGNALS_H
 #define MOSIX_JOB_SPLIT_CAUGHT_SIGNALS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Begins a wait of this thread. A handler may wait too, so pass the result on at the end. */

@@ -61,7 +61,7 @@ struct frame {
 	char command[2048]; /* so that ps shows what it did before */
 };
 
-_Static_assert(sizeof(struct frame) <= PAGE_SIZE, "the smallest vDSO");
+static_assert(sizeof(struct frame) <= PAGE_SIZE, "the smallest vDSO");
 
 struct conversion {
 	uint64_t base; /* of the vDSO */

@@ -13,7 +13,6 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,18 +57,18 @@ static enum {
 } origin;
 static void *_Atomic opened[FAR_SEMAPHORES_MAX]; /* stand-ins, by key */
 /* The last argument of FAR_CALL. */
-static _Thread_local uint64_t written __attribute__((tls_model("initial-exec")));
+static thread_local uint64_t written __attribute__((tls_model("initial-exec")));
 /* A handler has run while the thread tried this semaphore in vain. */
-static _Thread_local const sem_t *tried __attribute__((tls_model("initial-exec")));
+static thread_local const sem_t *tried __attribute__((tls_model("initial-exec")));
 
 static struct {
-	__typeof__(sem_wait) *sem_wait, *sem_trywait, *sem_post, *sem_close;
-	__typeof__(sem_open) *sem_open;
-	__typeof__(sem_unlink) *sem_unlink;
-	__typeof__(sem_clockwait) *sem_clockwait;
-	__typeof__(sem_getvalue) *sem_getvalue;
-	__typeof__(write) *write;
-	__typeof__(our_poll) *poll;
+	typeof(sem_wait) *sem_wait, *sem_trywait, *sem_post, *sem_close;
+	typeof(sem_open) *sem_open;
+	typeof(sem_unlink) *sem_unlink;
+	typeof(sem_clockwait) *sem_clockwait;
+	typeof(sem_getvalue) *sem_getvalue;
+	typeof(write) *write;
+	typeof(our_poll) *poll;
 } real;
 
 static void find_real(void)

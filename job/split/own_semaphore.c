@@ -16,7 +16,7 @@ static const char mark[] = "MOSIXOW"; /* at FAR_MARK_OFFSET */
 /* The errno of a file that could not be made. A pool would start workers for ever without it. */
 static atomic_int late_error;
 
-static _Thread_local struct {
+static thread_local struct {
 	sem_t *_Atomic semaphore; /* or NULL */
 	char path[sizeof(FAR_FILE_PREFIX) + FAR_NAME_BYTES];
 	mode_t mode;

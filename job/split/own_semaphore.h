@@ -9,7 +9,6 @@
 #define MOSIX_JOB_SPLIT_OWN_SEMAPHORE_H
 
 #include <semaphore.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Like sem_open() for a free @name: a slash, and up to FAR_NAME_BYTES with the NUL. */

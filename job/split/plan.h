@@ -18,7 +18,6 @@
 #ifndef MOSIX_JOB_SPLIT_PLAN_H
 #define MOSIX_JOB_SPLIT_PLAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "job/carried/carriable.h"

@@ -3,7 +3,6 @@
 #ifndef MOSIX_JOB_SPLIT_TIES_H
 #define MOSIX_JOB_SPLIT_TIES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #ifndef MOSIX_JOB_SPLIT_TREE_H
 #define MOSIX_JOB_SPLIT_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -13,7 +13,6 @@
 #define MOSIX_JOB_WATCHER_DEPUTY_CALL_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DEPUTY_PATH MOSIX_LIBEXECDIR "/mosix-deputy"

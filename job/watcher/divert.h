@@ -11,7 +11,6 @@
 #define MOSIX_JOB_WATCHER_DIVERT_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

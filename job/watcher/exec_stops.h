@@ -7,7 +7,6 @@
 #ifndef MOSIX_JOB_WATCHER_EXEC_STOPS_H
 #define MOSIX_JOB_WATCHER_EXEC_STOPS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "common/err.h"

@@ -3,7 +3,6 @@
 #ifndef MOSIX_JOB_WATCHER_LIKENESS_H
 #define MOSIX_JOB_WATCHER_LIKENESS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "proto/mosix.pb-c.h"

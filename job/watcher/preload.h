@@ -9,7 +9,6 @@
 #define MOSIX_JOB_WATCHER_PRELOAD_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_JOB_WATCHER_RUNS_H
 #define MOSIX_JOB_WATCHER_RUNS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -21,6 +21,6 @@ struct watcher_setup {
 };
 
 /* Runs until the job has ended. Call it as root, in a new process. */
-_Noreturn void watcher_run(const struct watcher_setup *setup);
+[[noreturn]] void watcher_run(const struct watcher_setup *setup);
 
 #endif

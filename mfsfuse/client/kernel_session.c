@@ -60,9 +60,9 @@ static struct connection sealed = {
 static bool has_daemon_fds; /* the daemon keeps our descriptors */
 
 /* The length of the INIT request while it is received but unanswered; otherwise 0. */
-static _Thread_local uint32_t init_pending;
+static thread_local uint32_t init_pending;
 /* Set while the saved INIT is replayed, to discard libfuse's reply. */
-static _Thread_local bool mute;
+static thread_local bool mute;
 
 uint64_t session_fetched(bool of_sealed)
 {
@@ -78,7 +78,7 @@ uint64_t session_fetched(bool of_sealed)
  */
 static void touch_pages(uint8_t *buf, size_t len)
 {
-	static _Thread_local const uint8_t *touched;
+	static thread_local const uint8_t *touched;
 	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
 
 	if (touched == buf)

@@ -7,7 +7,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_KERNEL_SESSION_H
 #define MOSIX_MFSFUSE_CLIENT_KERNEL_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

@@ -3,7 +3,6 @@
 #include "mfsfuse/mount/dead_mounts.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>

@@ -5,7 +5,6 @@
  * With --again it renews the binds that have died (dead_mounts.h).
  */
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>

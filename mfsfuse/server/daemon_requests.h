@@ -6,7 +6,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DAEMON_REQUESTS_H
 #define MOSIX_MFSFUSE_SERVER_DAEMON_REQUESTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "proto/mosix.pb-c.h"

@@ -8,8 +8,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_ERA_H
 #define MOSIX_MFSFUSE_SERVER_ERA_H
 
-#include <stdbool.h>
-
 /*
  * Sets server.era, and makes SIGTERM flush the disks before the process exits. Call this before any
  * thread exists and before serving anything. Returns 0 or a negative errno.

@@ -8,8 +8,6 @@
 #ifndef MOSIX_MFSFUSE_WIRE_DAEMON_LINK_H
 #define MOSIX_MFSFUSE_WIRE_DAEMON_LINK_H
 
-#include <stdbool.h>
-
 #include "proto/mosix.pb-c.h"
 
 struct chan;

@@ -7,7 +7,6 @@
 #ifndef MOSIX_MFSFUSE_WIRE_JOB_GROUPS_H
 #define MOSIX_MFSFUSE_WIRE_JOB_GROUPS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef MOSIX_MFSFUSE_WIRE_KERNEL_FEATURES_H
 #define MOSIX_MFSFUSE_WIRE_KERNEL_FEATURES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* 6.12.57 is 6012057. */

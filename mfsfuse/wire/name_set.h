@@ -7,7 +7,6 @@
 #ifndef MOSIX_MFSFUSE_WIRE_NAME_SET_H
 #define MOSIX_MFSFUSE_WIRE_NAME_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct nameset {

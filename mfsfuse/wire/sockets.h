@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_WIRE_SOCKETS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

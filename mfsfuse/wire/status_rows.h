@@ -5,8 +5,6 @@
 #ifndef MOSIX_MFSFUSE_WIRE_STATUS_ROWS_H
 #define MOSIX_MFSFUSE_WIRE_STATUS_ROWS_H
 
-#include <stdbool.h>
-
 #include "proto/mosix.pb-c.h"
 
 #define STATUS_ROWS_MAX 256u /* fit into one message beside its other rows */

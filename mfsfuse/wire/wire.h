@@ -19,7 +19,6 @@
 #ifndef MOSIX_MFSFUSE_WIRE_WIRE_H
 #define MOSIX_MFSFUSE_WIRE_WIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

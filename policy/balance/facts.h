@@ -6,7 +6,6 @@
 #ifndef MOSIX_POLICY_BALANCE_FACTS_H
 #define MOSIX_POLICY_BALANCE_FACTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SPEED_STANDARD 10000u /* speed of the standard CPU */

@@ -6,7 +6,6 @@
 #ifndef MOSIX_POLICY_BALANCE_SHARE_H
 #define MOSIX_POLICY_BALANCE_SHARE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "policy/balance/facts.h"

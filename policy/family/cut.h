@@ -10,7 +10,6 @@
 #ifndef MOSIX_POLICY_FAMILY_CUT_H
 #define MOSIX_POLICY_FAMILY_CUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CUT_ATTEMPTS 3

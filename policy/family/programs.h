@@ -6,7 +6,6 @@
 #ifndef MOSIX_POLICY_FAMILY_PROGRAMS_H
 #define MOSIX_POLICY_FAMILY_PROGRAMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

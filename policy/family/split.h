@@ -7,7 +7,6 @@
 #ifndef MOSIX_POLICY_FAMILY_SPLIT_H
 #define MOSIX_POLICY_FAMILY_SPLIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct split_facts {

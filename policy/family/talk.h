@@ -3,7 +3,6 @@
 #ifndef MOSIX_POLICY_FAMILY_TALK_H
 #define MOSIX_POLICY_FAMILY_TALK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TALK_PERIOD_MS 500 /* at least */

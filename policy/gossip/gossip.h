@@ -17,7 +17,6 @@
 #ifndef MOSIX_POLICY_GOSSIP_GOSSIP_H
 #define MOSIX_POLICY_GOSSIP_GOSSIP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -35,7 +35,6 @@
 #ifndef MOSIX_POLICY_HANDOVER_HANDOVER_H
 #define MOSIX_POLICY_HANDOVER_HANDOVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

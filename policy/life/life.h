@@ -15,7 +15,6 @@
 #ifndef MOSIX_POLICY_LIFE_LIFE_H
 #define MOSIX_POLICY_LIFE_LIFE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* table.c describes each state. */

@@ -10,7 +10,6 @@
 #ifndef MOSIX_POLICY_MEMORY_SHORTAGE_H
 #define MOSIX_POLICY_MEMORY_SHORTAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

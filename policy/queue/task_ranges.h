@@ -6,7 +6,6 @@
 #ifndef MOSIX_POLICY_QUEUE_TASK_RANGES_H
 #define MOSIX_POLICY_QUEUE_TASK_RANGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

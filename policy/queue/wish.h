@@ -7,7 +7,6 @@
 #ifndef MOSIX_POLICY_QUEUE_WISH_H
 #define MOSIX_POLICY_QUEUE_WISH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PRIORITY_MAX 100 /* and -PRIORITY_MAX is the least */

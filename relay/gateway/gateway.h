@@ -9,7 +9,6 @@
 #ifndef MOSIX_RELAY_GATEWAY_GATEWAY_H
 #define MOSIX_RELAY_GATEWAY_GATEWAY_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "common/err.h"

@@ -3,7 +3,6 @@
 #ifndef MOSIX_SIM_REPORT_PLOT_SVG_H
 #define MOSIX_SIM_REPORT_PLOT_SVG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -3,7 +3,6 @@
 #include "ckpt/preload/dump/hide_relayed.h"
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>

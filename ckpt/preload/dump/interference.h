@@ -15,7 +15,6 @@
 #define MOSIX_CKPT_PRELOAD_DUMP_INTERFERENCE_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/ptrace.h>
 #include <sys/types.h>
 

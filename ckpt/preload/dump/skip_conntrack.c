@@ -4,7 +4,6 @@
  * job's own network. A job cannot switch tracking on, so there are none. But the kernel would
  * search its whole table twice, and the job would be stopped for 30 ms longer.
  */
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CKPT_PRELOAD_RESTORE_FILE_WATCHES_H
 #define MOSIX_CKPT_PRELOAD_RESTORE_FILE_WATCHES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/epoll.h>
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_PRELOAD_INHERITED_AREAS_H
 #define MOSIX_PRELOAD_INHERITED_AREAS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

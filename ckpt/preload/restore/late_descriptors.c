@@ -5,7 +5,6 @@
  * add milliseconds to the downtime. So criu_give_fd() sends each ahead of the request.
  */
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -7,7 +7,6 @@
 #define MOSIX_CLI_CTL_CHECK_JUDGE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #define MOSIX_CLI_CTL_CORE_CTL_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "cli/base/daemon_client.h"
 

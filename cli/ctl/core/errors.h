@@ -3,8 +3,6 @@
 #ifndef MOSIX_CLI_CTL_CORE_ERRORS_H
 #define MOSIX_CLI_CTL_CORE_ERRORS_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 /*

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_CTL_ROWS_JOB_FIELDS_H
 #define MOSIX_CLI_CTL_ROWS_JOB_FIELDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "cli/base/table.h"

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_CTL_ROWS_JOB_TREE_H
 #define MOSIX_CLI_CTL_ROWS_JOB_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "proto/mosix.pb-c.h"

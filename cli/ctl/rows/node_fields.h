@@ -3,8 +3,6 @@
 #ifndef MOSIX_CLI_CTL_ROWS_NODE_FIELDS_H
 #define MOSIX_CLI_CTL_ROWS_NODE_FIELDS_H
 
-#include <stdbool.h>
-
 #include "ckpt/process/cpu_features.h"
 #include "cli/base/table.h"
 #include "proto/mosix.pb-c.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_CTL_SCREEN_GRID_H
 #define MOSIX_CLI_CTL_SCREEN_GRID_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

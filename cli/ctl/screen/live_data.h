@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_CTL_SCREEN_LIVE_DATA_H
 #define MOSIX_CLI_CTL_SCREEN_LIVE_DATA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/base/human.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CLI_CTL_SCREEN_MON_H
 #define MOSIX_CLI_CTL_SCREEN_MON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/ctl/screen/grid.h"

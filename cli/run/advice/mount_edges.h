@@ -6,8 +6,6 @@
 #ifndef MOSIX_CLI_RUN_ADVICE_MOUNT_EDGES_H
 #define MOSIX_CLI_RUN_ADVICE_MOUNT_EDGES_H
 
-#include <stdbool.h>
-
 /* True if a word of @argv, which may be a script, has such an option of a well-known program. */
 bool mount_edges_matter(char *const *argv);
 

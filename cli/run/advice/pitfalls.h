@@ -7,8 +7,6 @@
 #ifndef MOSIX_CLI_RUN_ADVICE_PITFALLS_H
 #define MOSIX_CLI_RUN_ADVICE_PITFALLS_H
 
-#include <stdbool.h>
-
 #include "common/err.h"
 
 /* execvp(3) would not find @name, or may not run it. */

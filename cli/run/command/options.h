@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_RUN_COMMAND_OPTIONS_H
 #define MOSIX_CLI_RUN_COMMAND_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

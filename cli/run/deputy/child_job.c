@@ -18,7 +18,7 @@
 #define RETRY_USEC 10000
 #define STALLED_MS 200 /* a reader that takes nothing for this long may be waiting for the job */
 
-_Static_assert(FAR_NAME_BYTES == LINK_CALL_WORDS * sizeof(uint64_t), "a name fills a call");
+static_assert(FAR_NAME_BYTES == LINK_CALL_WORDS * sizeof(uint64_t), "a name fills a call");
 
 struct child_job {
 	struct child_job_parts parts;

@@ -7,8 +7,6 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_CHILD_JOB_H
 #define MOSIX_CLI_RUN_DEPUTY_CHILD_JOB_H
 
-#include <stdbool.h>
-
 #include "cli/run/deputy/inputs.h"
 #include "cli/run/deputy/outputs.h"
 #include "cli/run/deputy/signals.h"

@@ -8,7 +8,6 @@
 #define MOSIX_CLI_RUN_DEPUTY_CONNECTION_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

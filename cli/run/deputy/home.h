@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_HOME_H
 #define MOSIX_CLI_RUN_DEPUTY_HOME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/run/deputy/connection.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_INPUTS_H
 #define MOSIX_CLI_RUN_DEPUTY_INPUTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/run/command/options.h"

@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_JOB_CONTROL_H
 #define MOSIX_CLI_RUN_DEPUTY_JOB_CONTROL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/run/deputy/home.h"

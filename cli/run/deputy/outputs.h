@@ -7,7 +7,6 @@
 #define MOSIX_CLI_RUN_DEPUTY_OUTPUTS_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/run/command/options.h"

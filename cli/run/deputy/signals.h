@@ -6,7 +6,6 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_SIGNALS_H
 #define MOSIX_CLI_RUN_DEPUTY_SIGNALS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/run/deputy/home.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CLI_RUN_DEPUTY_TERMINAL_H
 #define MOSIX_CLI_RUN_DEPUTY_TERMINAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/run/deputy/connection.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CLI_RUN_FAMILY_PROXY_H
 #define MOSIX_CLI_RUN_FAMILY_PROXY_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Returns when the process has ended. All signals must be blocked. */

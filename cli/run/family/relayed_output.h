@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_RUN_FAMILY_RELAYED_OUTPUT_H
 #define MOSIX_CLI_RUN_FAMILY_RELAYED_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -10,7 +10,6 @@
 #define MOSIX_CLI_RUN_SCRIPT_SCRIPT_LIST_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "job/init/script_digest.h"
 #include "proto/mosix.pb-c.h"

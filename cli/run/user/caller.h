@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_RUN_USER_CALLER_H
 #define MOSIX_CLI_RUN_USER_CALLER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CLI_RUN_USER_GROUP_WITNESS_H
 #define MOSIX_CLI_RUN_USER_GROUP_WITNESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

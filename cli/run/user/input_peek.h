@@ -11,7 +11,6 @@
 #ifndef MOSIX_CLI_RUN_USER_INPUT_PEEK_H
 #define MOSIX_CLI_RUN_USER_INPUT_PEEK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_RUN_USER_OPEN_FILE_H
 #define MOSIX_CLI_RUN_USER_OPEN_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -36,7 +36,7 @@ struct output_file {
 	off_t end; /* the job's last offset, or -1 */
 };
 
-static _Noreturn void report_death(int deputy, pid_t caller_pid, int ready)
+[[noreturn]] static void report_death(int deputy, pid_t caller_pid, int ready)
 {
 	const int caller = pidfd_open(caller_pid, 0);
 

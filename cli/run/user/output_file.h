@@ -15,7 +15,6 @@
 #ifndef MOSIX_CLI_RUN_USER_OUTPUT_FILE_H
 #define MOSIX_CLI_RUN_USER_OUTPUT_FILE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct output_file;

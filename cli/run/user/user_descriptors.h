@@ -12,7 +12,6 @@
 #ifndef MOSIX_CLI_RUN_USER_USER_DESCRIPTORS_H
 #define MOSIX_CLI_RUN_USER_USER_DESCRIPTORS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "cli/run/user/output_file.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CLI_RUN_USER_USER_FD_H
 #define MOSIX_CLI_RUN_USER_USER_FD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

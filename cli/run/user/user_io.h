@@ -3,7 +3,6 @@
 #ifndef MOSIX_CLI_RUN_USER_USER_IO_H
 #define MOSIX_CLI_RUN_USER_USER_IO_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include "cli/run/user/user_fd.h"

@@ -7,7 +7,6 @@
 #ifndef MOSIX_CLI_RUN_USER_USER_TERMINAL_H
 #define MOSIX_CLI_RUN_USER_USER_TERMINAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/ioctl.h>

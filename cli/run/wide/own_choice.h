@@ -6,8 +6,6 @@
 #ifndef MOSIX_CLI_RUN_WIDE_OWN_CHOICE_H
 #define MOSIX_CLI_RUN_WIDE_OWN_CHOICE_H
 
-#include <stdbool.h>
-
 bool own_choice_cargo(void);
 bool own_choice_cmake(void);
 bool own_choice_go(void);

@@ -8,7 +8,6 @@
 
 #include <ev.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct disk_task {

@@ -7,7 +7,7 @@
 
 #include "common/pack.h"
 
-_Static_assert((int)VERSIONS_SIZE_MAX <= (int)SESSION_BODY_MAX,
+static_assert((int)VERSIONS_SIZE_MAX <= (int)SESSION_BODY_MAX,
 	       "a list of versions fits a datagram");
 
 /* Writes a length of one byte, then the characters. */

@@ -8,7 +8,6 @@
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_GOSSIP_CARD_WIRE_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_GOSSIP_IO_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

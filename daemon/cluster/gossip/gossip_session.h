@@ -18,7 +18,6 @@
 #ifndef MOSIX_DAEMON_CLUSTER_GOSSIP_GOSSIP_SESSION_H
 #define MOSIX_DAEMON_CLUSTER_GOSSIP_GOSSIP_SESSION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef MOSIX_DAEMON_HOME_DEPUTY_DEPUTY_H
 #define MOSIX_DAEMON_HOME_DEPUTY_DEPUTY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct client;

@@ -9,8 +9,6 @@
 #ifndef MOSIX_DAEMON_HOME_DEPUTY_HOLDS_H
 #define MOSIX_DAEMON_HOME_DEPUTY_HOLDS_H
 
-#include <stdbool.h>
-
 struct client;
 struct job;
 

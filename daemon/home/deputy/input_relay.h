@@ -7,7 +7,6 @@
 #ifndef MOSIX_DAEMON_HOME_DEPUTY_INPUT_RELAY_H
 #define MOSIX_DAEMON_HOME_DEPUTY_INPUT_RELAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/net/channel.h"

@@ -8,7 +8,6 @@
 #ifndef MOSIX_DAEMON_HOME_ENDED_ENDED_JOBS_H
 #define MOSIX_DAEMON_HOME_ENDED_ENDED_JOBS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/err.h"

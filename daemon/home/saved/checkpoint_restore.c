@@ -130,7 +130,7 @@ static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *save
 
 #define SWAP(a, b)                         \
 	do {                               \
-		__typeof__(a) first = (a); \
+		typeof(a) first = (a); \
 		(a) = (b);                 \
 		(b) = first;               \
 	} while (0)

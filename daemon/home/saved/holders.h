@@ -4,7 +4,6 @@
 #define MOSIX_DAEMON_HOME_SAVED_HOLDERS_H
 
 #include <ev.h>
-#include <stdbool.h>
 
 struct job;
 

@@ -8,8 +8,6 @@
 #ifndef MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
 #define MOSIX_DAEMON_HOME_SAVED_PARKED_FILES_H
 
-#include <stdbool.h>
-
 #include "ckpt/checkpoint/parked_image.h"
 #include "common/err.h"
 

@@ -6,7 +6,6 @@
 #ifndef MOSIX_DAEMON_HOME_SAVED_PARKING_H
 #define MOSIX_DAEMON_HOME_SAVED_PARKING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/base/events.h"

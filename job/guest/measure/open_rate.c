@@ -95,7 +95,7 @@ static void count_file(struct counter *c, const struct fanotify_event_info_heade
 /* Reads all queued events. Copies each header, because events are aligned to only four bytes. */
 static void count_events(struct counter *c)
 {
-	_Alignas(8) uint8_t events[16384];
+	alignas(8) uint8_t events[16384];
 	struct fanotify_event_metadata head;
 	ssize_t n;
 

@@ -7,8 +7,6 @@
 #ifndef MOSIX_JOB_GUEST_MEASURE_STOPPED_VFORK_H
 #define MOSIX_JOB_GUEST_MEASURE_STOPPED_VFORK_H
 
-#include <stdbool.h>
-
 /* True if a process in @cgroup waits in vfork() for a stopped child. */
 bool stopped_vfork_exists(const char *cgroup);
 /*

@@ -3,7 +3,6 @@
 #ifndef MOSIX_JOB_GUEST_TETHER_AWAITED_INPUT_H
 #define MOSIX_JOB_GUEST_TETHER_AWAITED_INPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,7 @@
 #include "common/system/proc.h"
 #include "job/watcher/likeness.h"
 
-_Static_assert((int)FAR_WAIT == LINK_CALL_WAIT && (int)FAR_POST == LINK_CALL_POST &&
+static_assert((int)FAR_WAIT == LINK_CALL_WAIT && (int)FAR_POST == LINK_CALL_POST &&
 		       (int)FAR_VALUE == LINK_CALL_VALUE && (int)FAR_POLL == LINK_CALL_POLL,
 	       "the same numbers");
 

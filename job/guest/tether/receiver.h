@@ -7,7 +7,6 @@
 #ifndef MOSIX_JOB_GUEST_TETHER_RECEIVER_H
 #define MOSIX_JOB_GUEST_TETHER_RECEIVER_H
 
-#include <stdbool.h>
 #include <linux/seccomp.h>
 
 struct receiver;

@@ -4,7 +4,7 @@
 
 #include <linux/fuse.h>
 
-static _Thread_local uint64_t unique;
+static thread_local uint64_t unique;
 
 uint64_t request_number(void)
 {

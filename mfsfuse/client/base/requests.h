@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_BASE_REQUESTS_H
 #define MOSIX_MFSFUSE_CLIENT_BASE_REQUESTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

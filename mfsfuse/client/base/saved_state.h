@@ -10,7 +10,6 @@
 #define MOSIX_MFSFUSE_CLIENT_BASE_SAVED_STATE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mfsfuse/wire/wire.h"

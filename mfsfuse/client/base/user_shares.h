@@ -6,7 +6,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_BASE_USER_SHARES_H
 #define MOSIX_MFSFUSE_CLIENT_BASE_USER_SHARES_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum share_kind { SHARE_OF_FILES, SHARE_OF_LOCKS, SHARE_OF_WRITES, SHARE_KINDS };

@@ -3,8 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_BASE_WATCHDOG_SLEEP_H
 #define MOSIX_MFSFUSE_CLIENT_BASE_WATCHDOG_SLEEP_H
 
-#include <stdbool.h>
-
 /* Wakes the watchdog: a call may be interrupted or without a connection. */
 void watchdog_kick(void);
 /* Waits for that, or with @tick for at most 100 ms. */

@@ -52,7 +52,7 @@ static uint64_t answers;
 static struct cached_name *find_name(const struct inode *dir, const char *name)
 {
 	struct cached_name *k = NULL;
-	__typeof__(k->key) key = {.dir = dir->id};
+	typeof(k->key) key = {.dir = dir->id};
 
 	if (strlen(name) > STATE_NAME_MAX)
 		return NULL;

@@ -3,7 +3,6 @@
 #include "mfsfuse/client/dispatch/job_usage.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>

@@ -89,7 +89,7 @@ void open_requests_inherit(uint64_t tag, const void *request, size_t len)
 /* libfuse cancels its threads at the end, which must not happen while one holds the lock. */
 static pid_t *begin_reading(bool is_ordinary)
 {
-	static _Thread_local pid_t tid;
+	static thread_local pid_t tid;
 	pid_t *slot = readers;
 	int cancel;
 

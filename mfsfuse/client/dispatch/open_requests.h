@@ -13,7 +13,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_OPEN_REQUESTS_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_OPEN_REQUESTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <sys/uio.h>

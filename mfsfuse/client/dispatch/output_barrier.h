@@ -13,7 +13,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_DISPATCH_OUTPUT_BARRIER_H
 #define MOSIX_MFSFUSE_CLIENT_DISPATCH_OUTPUT_BARRIER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 #include <linux/fuse.h>
 

@@ -9,7 +9,6 @@
 #define MOSIX_MFSFUSE_CLIENT_INODES_UNSYNCED_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct call;

@@ -15,7 +15,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_RULES_GRANTS_H
 #define MOSIX_MFSFUSE_CLIENT_RULES_GRANTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mfsfuse/wire/wire.h"

@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_RULES_STAMPS_H
 #define MOSIX_MFSFUSE_CLIENT_RULES_STAMPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mfsfuse/wire/wire.h"

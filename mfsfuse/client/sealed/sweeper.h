@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_CLIENT_SEALED_SWEEPER_H
 
 #include <semaphore.h>
-#include <stdbool.h>
 
 struct sweeper {
 	bool (*sweep)(void);   /* returns true if another round is needed */

@@ -3,8 +3,6 @@
 #ifndef MOSIX_MFSFUSE_CLIENT_SESSION_THREAD_H
 #define MOSIX_MFSFUSE_CLIENT_SESSION_THREAD_H
 
-#include <stdbool.h>
-
 /* Runs that thread; @arg is the peer. */
 void *peer_thread(void *arg);
 /* While @on, no peer begins to connect. */

@@ -10,7 +10,6 @@
 #include <pthread.h>
 #include <pwd.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -46,7 +45,7 @@ static struct user *users;
 static uint64_t last_serial;
 static struct __user_cap_data_struct caps_full[2];
 
-static _Thread_local struct {
+static thread_local struct {
 	bool lowered; /* no capability is effective */
 	gid_t gid;    /* as requested */
 	uint64_t serial;

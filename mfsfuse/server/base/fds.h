@@ -7,7 +7,6 @@
 #define MOSIX_MFSFUSE_SERVER_BASE_FDS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

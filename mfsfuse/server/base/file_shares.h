@@ -7,7 +7,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_BASE_FILE_SHARES_H
 #define MOSIX_MFSFUSE_SERVER_BASE_FILE_SHARES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

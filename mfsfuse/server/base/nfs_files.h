@@ -8,7 +8,6 @@
 #define MOSIX_MFSFUSE_SERVER_BASE_NFS_FILES_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 
 /* Too long for the protocol. Unused bytes are zero. */
 union nfs_handle {

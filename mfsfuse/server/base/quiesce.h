@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_BASE_QUIESCE_H
 #define MOSIX_MFSFUSE_SERVER_BASE_QUIESCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Enclose each request. The first waits while new requests are held up. */

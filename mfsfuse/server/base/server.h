@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_SERVER_BASE_SERVER_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct server {

@@ -12,7 +12,6 @@
 #define MOSIX_MFSFUSE_SERVER_CHANGES_GATE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_CHANGES_GATE_CALL_H
 #define MOSIX_MFSFUSE_SERVER_CHANGES_GATE_CALL_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct gate_call {

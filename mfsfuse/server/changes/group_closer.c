@@ -28,7 +28,7 @@ static int ends[2] = {-1, -1}; /* ours, and that of mosix-closer */
 static int first_life = -1;
 static pthread_mutex_t send_lock = PTHREAD_MUTEX_INITIALIZER; /* no other is taken under it */
 
-static _Noreturn void close_holders(void)
+[[noreturn]] static void close_holders(void)
 {
 	const size_t title_size = strlen(program_invocation_name) + 1;
 	int held = -1, next;

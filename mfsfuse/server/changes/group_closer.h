@@ -13,8 +13,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_CHANGES_GROUP_CLOSER_H
 #define MOSIX_MFSFUSE_SERVER_CHANGES_GROUP_CLOSER_H
 
-#include <stdbool.h>
-
 struct group_holder {
 	int socket;
 	/* Stays open to show that no job has sent the descriptor (ckpt/movable/outsiders.h). */

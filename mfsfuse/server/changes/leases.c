@@ -62,7 +62,7 @@ __attribute__((no_sanitize("address", "thread"))) static int take_write_lease(vo
  */
 bool lease_is_alone_shared(int fd)
 {
-	_Alignas(16) char stack[16384];
+	alignas(16) char stack[16384];
 	sigset_t all, before;
 	int status = -1;
 	pid_t pid;

@@ -4,7 +4,6 @@
 #define MOSIX_MFSFUSE_SERVER_CHANGES_LEASES_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 /*
  * The kernel is breaking a lease. All threads block this signal. SIGIO comes instead if the signal

@@ -3,8 +3,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_DELEGATION_DISK_ROOM_H
 #define MOSIX_MFSFUSE_SERVER_DELEGATION_DISK_ROOM_H
 
-#include <stdbool.h>
-
 /*
  * True if the file system of @fd and the quotas of its owner, group and project have room for 256
  * MiB. Needs the server's capabilities for the quota of another user.

@@ -243,7 +243,7 @@ bool grant_listed(const struct request *rq, const char *name)
 static bool is_empty_directory(int dir)
 {
 	_cleanup_fd_ int fd = reopen_fd(dir, O_RDONLY | O_DIRECTORY);
-	_Alignas(struct dirent64) char buf[1024];
+	alignas(struct dirent64) char buf[1024];
 	const ssize_t n = fd < 0 ? -1 : getdents64(fd, buf, sizeof(buf));
 	unsigned int count = 0;
 

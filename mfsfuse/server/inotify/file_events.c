@@ -79,7 +79,7 @@ static struct {
 
 void events_note_worker(struct session *s)
 {
-	static _Thread_local struct session *noted;
+	static thread_local struct session *noted;
 	int tid;
 
 	if (noted == s)

@@ -7,8 +7,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_LOCKS_OFFERS_H
 #define MOSIX_MFSFUSE_SERVER_LOCKS_OFFERS_H
 
-#include <stdbool.h>
-
 #include "common/mfs/ioctl.h"
 
 /*

@@ -12,7 +12,6 @@
 #define MOSIX_MFSFUSE_SERVER_LOCKS_TRANSFERS_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 
 #include "common/mfs/ioctl.h"
 

@@ -53,7 +53,7 @@ static bool put_entries(uint64_t *pos, const uint8_t *buf, size_t len, struct pa
  */
 static int read_dir(int fd, uint64_t *pos, uint64_t off, struct packer *out)
 {
-	_Alignas(8) uint8_t buf[32768];
+	alignas(8) uint8_t buf[32768];
 
 	if (off != *pos && lseek(fd, (off_t)off, SEEK_SET) < 0)
 		return -errno;

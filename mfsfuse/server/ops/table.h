@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_OPS_TABLE_H
 #define MOSIX_MFSFUSE_SERVER_OPS_TABLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mfsfuse/server/session/request.h"

@@ -12,8 +12,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_LOCAL_MAPPINGS_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_LOCAL_MAPPINGS_H
 
-#include <stdbool.h>
-
 void local_maps_start(void);
 void local_maps_guard_opens(bool on);
 /* Guards the file against processes that open it from now on. */

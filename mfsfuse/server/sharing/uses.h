@@ -3,8 +3,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SHARING_USES_H
 #define MOSIX_MFSFUSE_SERVER_SHARING_USES_H
 
-#include <stdbool.h>
-
 #include "mfsfuse/server/session/served_file.h"
 #include "mfsfuse/server/session/session.h"
 

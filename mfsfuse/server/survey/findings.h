@@ -4,7 +4,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_SURVEY_FINDINGS_H
 #define MOSIX_MFSFUSE_SERVER_SURVEY_FINDINGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/files/system_trees.h"

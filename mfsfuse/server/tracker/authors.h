@@ -9,7 +9,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_AUTHORS_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_AUTHORS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_PATH_SET_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_PATH_SET_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

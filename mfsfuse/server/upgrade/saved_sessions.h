@@ -7,7 +7,6 @@
 #ifndef MOSIX_MFSFUSE_SERVER_UPGRADE_SAVED_SESSIONS_H
 #define MOSIX_MFSFUSE_SERVER_UPGRADE_SAVED_SESSIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

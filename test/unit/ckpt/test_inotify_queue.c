@@ -2,7 +2,6 @@
 /* Tests the insertion of events into the queue of an inotify instance. */
 #include <fcntl.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

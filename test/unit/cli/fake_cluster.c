@@ -16,7 +16,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +53,7 @@ static struct {
 static int log_fd;
 static const char *prefix;
 
-_Noreturn static void die(const char *what)
+[[noreturn]] static void die(const char *what)
 {
 	perror(what);
 	exit(1);

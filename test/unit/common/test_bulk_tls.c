@@ -29,7 +29,7 @@ int gnutls_record_get_state(gnutls_session_t session, unsigned int reading, gnut
 			    gnutls_datum_t *iv, gnutls_datum_t *cipher_key,
 			    unsigned char records[8])
 {
-	__typeof__(gnutls_record_get_state) *real;
+	typeof(gnutls_record_get_state) *real;
 	int r;
 
 	*(void **)&real = dlsym(RTLD_NEXT, __func__);

@@ -19,7 +19,7 @@
 enum way { GATE_FIRST, GATE_LAST, QUEUE_FREED, SHUTDOWN, CLOSER_DEAD_FIRST, CLOSER_DEAD_LAST };
 
 /* Exits while the gate holds an open, which begins when @go is closed. */
-static _Noreturn void serve(const char *path, enum way way, int go)
+[[noreturn]] static void serve(const char *path, enum way way, int go)
 {
 	const int file = open(path, O_RDONLY | O_CLOEXEC);
 	struct change_queue *queue;

@@ -28,7 +28,7 @@ static struct {
 
 static int reset(void **state)
 {
-	node = (__typeof__(node)){.now_ms = 1000000, .owner_mib = 50, .least_free_mib = TOTAL};
+	node = (typeof(node)){.now_ms = 1000000, .owner_mib = 50, .least_free_mib = TOTAL};
 	return 0;
 }
 

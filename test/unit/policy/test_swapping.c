@@ -31,7 +31,7 @@ static struct {
 
 static int reset(void **state)
 {
-	node = (__typeof__(node)){.now_ms = 1000000};
+	node = (typeof(node)){.now_ms = 1000000};
 	return 0;
 }
 

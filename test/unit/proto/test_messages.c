@@ -11,7 +11,7 @@
 
 #define T(name) MOSIX__MSG_TYPE__MSG_##name
 
-_Static_assert(MESSAGE_MAX == CHAN_FRAME_MAX, "no message may be larger than a frame");
+static_assert(MESSAGE_MAX == CHAN_FRAME_MAX, "no message may be larger than a frame");
 
 static void test_every_type_is_there(void **state)
 {
