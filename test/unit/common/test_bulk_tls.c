@@ -12,6 +12,7 @@
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:+ECDHE-PSK"
 #define RECORDS_PER_KEY 4
 
+[[gnu::nonstring]]
 static uint8_t key[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
 
 static struct stream *bulk;

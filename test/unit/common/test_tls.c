@@ -14,7 +14,9 @@
 #include "common/net/stream.h"
 #include "test/unit/harness.h"
 
+[[gnu::nonstring]]
 static const uint8_t key_one[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdef";
+[[gnu::nonstring]]
 static const uint8_t key_two[STREAM_KEY_SIZE] = "0123456789abcdef0123456789abcdeF";
 
 typedef int new_stream_fn(struct stream **ret, int fd, bool server, const char *identity,
