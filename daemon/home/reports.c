@@ -110,6 +110,8 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	} else if (j->copy.gen == m->gen && j->copy.node == from) {
 		if (j->spec->queue && j->spec->queue->n_parts && ASK(d, delays_end, j, m))
 			return 0;
+		if (save_notice_delays_end(j, m))
+			return 0;
 		job_end(j, m, NULL);
 	}
 	job_acknowledge_end(j, from, m->gen);

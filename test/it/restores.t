@@ -16,3 +16,17 @@ count=20
 # shellcheck disable=SC2086
 play() { lab sh n1 python3 -B /srv/restores/run.py /home/alice/r --stories $count ${RESTORES:-} </dev/null; }
 try "restores and recoveries keep all bytes, and warn of wrong results" play
+
+has_no_process() { [ -z "$(each_node_up pgrep -u alice -f '^bash -c .*restores-14')" ]; }
+late_warning() {
+	needs_fail_points
+	on_exit 'lab sh n1 rm -rf /run/mosix-fail'
+	lab sh n1 sh -c 'mkdir -p /run/mosix-fail; echo pause >/run/mosix-fail/daemon.notice'
+	RESTORES='--seed 14 --stories 1' play &
+	wait_for 60 lab sh n1 test -e /run/mosix-fail/daemon.notice.reached
+	wait_for 60 has_no_process
+	assert_match "$(lab sh n1 mosixctl ps --all)" bash "the job whose end waits"
+	lab sh n1 rm /run/mosix-fail/daemon.notice
+	wait $!
+}
+try "a recovered job does not end before its warnings are in its output" late_warning

@@ -9,22 +9,39 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <utlist.h>
 #include <linux/openat2.h>
 
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/hash.h"
+#include "common/net/message.h"
 #include "common/safe_text.h"
 #include "common/system/child.h"
 #include "common/witness/request.h"
 #include "daemon/base/mosixd.h"
-#include "daemon/base/reaper.h"
+#include "daemon/base/watchers.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/reports.h"
 
 #define QUIET_MS 3600000
 #define WRITE_SECONDS 60
 #define HELD_BYTES_MAX 16384
+
+/* A child that appends to a job's output. */
+struct writer {
+	struct mosixd *d;
+	uint64_t job;
+	struct process process;
+	struct ev_io ended;
+	Mosix__GuestExited *end; /* the report that waits for it, or NULL */
+	uint32_t node;           /* which has sent that */
+	struct writer *prev, *next;
+};
+
+static struct writer *writers;
 
 char *save_notice_path(const Mosix__JobSpec *s)
 {
@@ -51,6 +68,7 @@ static bool append_as_user(const Mosix__JobSpec *s, const char *path, const char
 	int fd;
 
 	alarm(WRITE_SECONDS);
+	FAIL_POINT("daemon/notice");
 	witness_speak_for(s->job);
 	if (syscall(SYS_setgroups, s->n_groups, s->groups) < 0 ||
 	    syscall(SYS_setresgid, -1, s->gid, -1) < 0 ||
@@ -76,20 +94,54 @@ static struct line line_of(const char *text)
 	return line;
 }
 
+static void on_written(struct ev_loop *loop, struct ev_io *io, int revents)
+{
+	_cleanup_free_ struct writer *w = io->data;
+
+	ev_io_stop(loop, io);
+	DL_DELETE(writers, w);
+	process_reap(&w->process);
+	process_close(&w->process);
+	if (w->end)
+		(void)jobs_on_exited(w->d, w->node, w->end);
+	msg_free(w->end);
+}
+
 static void append_to_output(const struct job *j, const char *lines)
 {
 	static const struct child_setup setup = {
 		.name = "mosix-notice", .unblock_signals = true, .close_fds = true};
 	_cleanup_free_ char *path = save_notice_path(j->spec);
-	struct process child = PROCESS_NULL;
+	struct writer *w = path ? calloc(1, sizeof(*w)) : NULL;
 
-	if (!path)
+	if (!w)
 		return;
-	child.pid = child_fork(&setup, &child.pidfd);
-	if (child.pid == 0)
+	w->process.pid = child_fork(&setup, &w->process.pidfd);
+	if (w->process.pid == 0)
 		_exit(!append_as_user(j->spec, path, lines));
-	(void)reaper_take(j->d->loop, &child);
-	process_close(&child);
+	if (w->process.pid < 0) {
+		free(w);
+		return;
+	}
+	w->d = j->d;
+	w->job = j->id;
+	DL_APPEND(writers, w);
+	reader_start(j->d->loop, &w->ended, on_written, w, w->process.pidfd);
+}
+
+bool save_notice_delays_end(const struct job *j, const Mosix__GuestExited *m)
+{
+	struct writer *w;
+
+	DL_SEARCH_SCALAR(writers, w, job, j->id);
+	if (!w || m->lost || m->parking || j->life.is_killed)
+		return false;
+	msg_free(w->end);
+	w->end = msg_copy(&m->base);
+	w->node = j->copy.node;
+	if (w->end)
+		msg_free(steal_ptr(w->end->load));
+	return w->end != NULL;
 }
 
 /* Two reasons are the same if only their numbers differ, such as PIDs. */
