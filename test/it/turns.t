@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that a job's output reaches its pipe or terminal before its later unlock or change to a file reaches anybody.
-# everyday: each way to unlock; markers; the job's own log; jobs at home, which have the pipe itself; a reader that is slow, or waits for the lock
+# everyday: each way to unlock; markers; the job's own log; appends; jobs at home, which have the pipe itself; a reader that is slow, or waits for the lock
 # campaign: moves between the turns
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -274,6 +274,28 @@ early_output() {
 	wait_for 20 early_writes_exceed $((before + 100))
 }
 try "a job need not wait for each line of an output file that its caller keeps open" early_output
+
+# The lock is on another file system than the log, so its server does not order the two.
+appends_in_turns() {
+	gives '0 late' <<-'SH'
+		program append /usr/bin/python3 <<'END'
+		import fcntl, os, sys, time
+		lock, lines, turns = os.open(sys.argv[1], os.O_RDWR), int(sys.argv[2]), int(sys.argv[3])
+		while not os.path.exists("end") and (turns := turns - 1):
+		    fcntl.flock(lock, fcntl.LOCK_EX)
+		    turn = os.fstat(lock).st_size
+		    os.ftruncate(lock, turn + 1)
+		    for _ in range(lines):
+		        os.write(1, b"%d\n" % turn)
+		    fcntl.flock(lock, fcntl.LOCK_UN), time.sleep(0.0005)
+		END
+		lock=$(mktemp -p /tmp)
+		{ append "$lock" 1 0 & mosix-run -n n2 append "$lock" 20 250; : >end; wait; } >>log
+		rm "$lock"
+		awk '{ late += $1 < last; last = $1 } END { print late, "late" }' log
+	SH
+}
+try "a job and a program at home that take turns append their lines in that order" appends_in_turns
 
 full_pipe() {
 	gives 1000000 <<-'SH'
