@@ -42,12 +42,12 @@ static inline int steal_fd(int *fd)
 	return v;
 }
 
-#define steal_ptr(p)                       \
-	__extension__({                    \
+#define steal_ptr(p)                   \
+	__extension__({                \
 		typeof(p) *_pp = &(p); \
 		typeof(p) _v = *_pp;   \
-		*_pp = NULL;               \
-		_v;                        \
+		*_pp = NULL;           \
+		_v;                    \
 	})
 
 #endif

@@ -34,11 +34,11 @@ struct entry {
 };
 
 static_assert(sizeof(struct entry) == ENTRY_SIZE &&
-		       offsetof(struct entry, device) == ENTRY_DEVICE &&
-		       offsetof(struct entry, real) == ENTRY_REAL &&
-		       offsetof(struct entry, flip) == ENTRY_FLIP &&
-		       offsetof(struct entry, is_valid) == ENTRY_IS_VALID,
-	       "as in stat_shim_code.S");
+		      offsetof(struct entry, device) == ENTRY_DEVICE &&
+		      offsetof(struct entry, real) == ENTRY_REAL &&
+		      offsetof(struct entry, flip) == ENTRY_FLIP &&
+		      offsetof(struct entry, is_valid) == ENTRY_IS_VALID,
+	      "as in stat_shim_code.S");
 
 extern const uint8_t stat_shim_code[STAT_SHIM_SLOTS];
 

@@ -53,7 +53,7 @@ struct frame {
 };
 
 static_assert(offsetof(struct frame, piece) == 16 && offsetof(struct frame, written) == 48,
-	       "as in short_write_code.S");
+	      "as in short_write_code.S");
 
 static bool get_type(pid_t tid, uint64_t fd, struct statx *ret)
 {

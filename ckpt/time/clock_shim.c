@@ -33,8 +33,8 @@
 #define MUSL_TID_PLACE 0x30
 
 static_assert(sizeof(struct clock_offset) == OFFSET_SIZE &&
-		       offsetof(struct clock_offset, words) == OFFSET_WORDS,
-	       "as in clock_shim_code.S");
+		      offsetof(struct clock_offset, words) == OFFSET_WORDS,
+	      "as in clock_shim_code.S");
 
 extern const uint8_t clock_shim_code[SHIM_SLOTS];
 

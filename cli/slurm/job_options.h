@@ -79,7 +79,7 @@ void job_options_warn(const struct job_options *o);
 
 /* Fails with the option's name and value, and with what it should be like. */
 [[noreturn]] void job_option_refuse(const struct job_options *o, enum job_option option,
-				 const char *advice);
+				    const char *advice);
 /* Returns the option's positive number, or 0 if it is not given. Of a range, it takes the start. */
 uint32_t job_option_number(const struct job_options *o, enum job_option option);
 bool job_options_append(const struct job_options *o);

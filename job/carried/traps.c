@@ -105,10 +105,10 @@ static const struct {
 };
 
 static_assert(ARRAY_SIZE(calls) + READING_CALLS + ARRAY_SIZE(double_calls) +
-			       ARRAY_SIZE(path_calls) + ARRAY_SIZE(input_calls) + 2 * RANGES_MAX +
-			       24 <=
-		       TRAPS_LENGTH_MAX,
-	       "the longest filter");
+			      ARRAY_SIZE(path_calls) + ARRAY_SIZE(input_calls) + 2 * RANGES_MAX +
+			      24 <=
+		      TRAPS_LENGTH_MAX,
+	      "the longest filter");
 
 bool traps_add(struct traps *t, uint32_t number, enum carried_mode mode, bool is_regular)
 {

@@ -12,10 +12,10 @@
 #include "common/net/message.h"
 
 static_assert((int)INIT_COPY == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
-		       (int)INIT_STREAM == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
-		       (int)INIT_REAL == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL &&
-		       (int)INIT_TOKENS == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_TOKENS,
-	       "the kinds have the same numbers");
+		      (int)INIT_STREAM == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
+		      (int)INIT_REAL == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL &&
+		      (int)INIT_TOKENS == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_TOKENS,
+	      "the kinds have the same numbers");
 
 static bool is_stream(const Mosix__Descriptor *d)
 {

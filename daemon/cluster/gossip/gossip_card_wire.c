@@ -8,7 +8,7 @@
 #include "common/pack.h"
 
 static_assert((int)VERSIONS_SIZE_MAX <= (int)SESSION_BODY_MAX,
-	       "a list of versions fits a datagram");
+	      "a list of versions fits a datagram");
 
 /* Writes a length of one byte, then the characters. */
 static void pack_text(struct packer *p, const char *text)

@@ -128,11 +128,11 @@ static int check_caller(const Mosix__JobSpec *caller, const Mosix__JobSpec *save
 	return r;
 }
 
-#define SWAP(a, b)                         \
-	do {                               \
+#define SWAP(a, b)                     \
+	do {                           \
 		typeof(a) first = (a); \
-		(a) = (b);                 \
-		(b) = first;               \
+		(a) = (b);             \
+		(b) = first;           \
 	} while (0)
 
 /* The job keeps its address, to which sockets may be bound, and its ports unless others are given.

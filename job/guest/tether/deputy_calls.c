@@ -9,8 +9,8 @@
 #include "job/watcher/likeness.h"
 
 static_assert((int)FAR_WAIT == LINK_CALL_WAIT && (int)FAR_POST == LINK_CALL_POST &&
-		       (int)FAR_VALUE == LINK_CALL_VALUE && (int)FAR_POLL == LINK_CALL_POLL,
-	       "the same numbers");
+		      (int)FAR_VALUE == LINK_CALL_VALUE && (int)FAR_POLL == LINK_CALL_POLL,
+	      "the same numbers");
 
 bool deputy_call_is_lock(int number)
 {
