@@ -13,7 +13,7 @@ set_up_clang() {
 	build=$(mktemp -d)
 	trap 'rm -rf "$build"' EXIT
 	{
-		CC=clang meson setup -Dfailpoints=true -Dtests=enabled "$build" &&
+		CC=clang-22 meson setup -Dfailpoints=true -Dtests=enabled "$build" &&
 			ninja -C "$build" -t targets all | sed -n 's/\(\.h\): CUSTOM_COMMAND.*/\1/p' |
 			xargs -r ninja -C "$build"
 	} >"$build/log" 2>&1 || {
