@@ -521,6 +521,7 @@ struct change {
 	bool (*wants)(pid_t pid, pid_t tid); /* chooses among threads without a measured wait */
 	int error;                           /* the first; the other threads are still changed */
 	bool lacks_page;                     /* see SHORT_WRITE_LACKS_PAGE */
+	bool is_partial;                     /* some threads have not frozen, and may not stop */
 };
 
 static bool is_socket(pid_t pid, int fd)
@@ -575,6 +576,15 @@ static int change_regs(pid_t tid, uint64_t usec,
 	return r < 0 ? r : 1;
 }
 
+/* Once a freeze is requested, any other sleep that could last is uninterruptible. */
+static bool has_frozen(pid_t tid)
+{
+	_cleanup_free_ char *status = NULL;
+
+	return proc_read(tid, "status", &status) == 0 &&
+	       (strstr(status, "\nState:\tS") || strstr(status, "\nState:\tT"));
+}
+
 static int change_thread(struct change *c, pid_t pid, pid_t tid)
 {
 	struct thread_stop stop;
@@ -582,6 +592,8 @@ static int change_thread(struct change *c, pid_t pid, pid_t tid)
 	pid_t inner;
 	int r;
 
+	if (c->is_partial && !has_frozen(tid))
+		return 0;
 	r = proc_ns_pid(tid, &inner);
 	usec = r == 0 ? find_wait(c->waits, inner) : 0;
 	if (r < 0 || (!usec && !c->wants(pid, tid)))
@@ -629,7 +641,7 @@ static int change_threads(const char *cgroup, struct change *c)
 {
 	int r = tasks_each_thread(cgroup, try_thread, c);
 
-	if (r == 0 && c->lacks_page) {
+	if (r == 0 && c->lacks_page && !c->is_partial) {
 		r = thread_stops_call_beside_vfork(cgroup, STOPPED_FREEZE_MS, continue_on_new_pages,
 						   &cgroup);
 		/* A thread cannot be stopped, as when a debugger traces it. */
@@ -649,9 +661,10 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 	 */
 	for (size_t i = 0; i < w->count; i++)
 		w->list[i].usec += (uint64_t)(clock_ms() - w->measured_ms) * 1000;
-	/* Wait until all threads are frozen: a signal wakes a frozen thread for a moment. */
-	if (!cgroup_is_freeze_requested(cgroup) || cgroup_freeze(cgroup, REFREEZE_MS) < 0)
+	if (!cgroup_is_freeze_requested(cgroup))
 		return 0;
+	/* Wait until all threads are frozen: a signal wakes a frozen thread for a moment. */
+	c.is_partial = cgroup_freeze(cgroup, REFREEZE_MS) < 0;
 	return change_threads(cgroup, &c);
 }
 

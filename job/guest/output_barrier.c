@@ -237,15 +237,21 @@ static void pass_late_output(struct output_barrier *b, struct request *r)
 		r->fence = 0;
 }
 
-static void on_change(struct ev_loop *loop, ev_io *w, int revents)
+/* Returns false if there is none. */
+static bool add_change(struct queue *q)
 {
-	struct queue *q = w->data;
 	struct request *added = add_request(q);
 
 	if (!added)
-		return;
+		return false;
 	(void)unix_send_fd(added->fd, "", 1, q->barrier->under_way, MSG_NOSIGNAL);
 	pass_late_output(q->barrier, added);
+	return true;
+}
+
+static void on_change(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)add_change(w->data);
 }
 
 static void on_change_tick(struct ev_loop *loop, ev_timer *w, int revents)
@@ -280,6 +286,18 @@ void output_barrier_before_wait(struct output_barrier *b, bool is_freezing)
 	/* First, because the thread that goes on may make its next change at once. */
 	set_flag(b, !settle(b));
 	while (b->changes.waiting && (!is_served || has_arrived(b, b->changes.waiting)))
+		let_oldest_go(&b->changes);
+}
+
+void output_barrier_serve_now(struct output_barrier *b)
+{
+	if (!output_barrier_may_hold(b))
+		return;
+	while (add_change(&b->changes))
+		;
+	if (b->changes.waiting)
+		streams_take_output(b->streams);
+	while (b->changes.waiting && has_arrived(b, b->changes.waiting))
 		let_oldest_go(&b->changes);
 }
 

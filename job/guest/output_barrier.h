@@ -41,6 +41,8 @@ bool output_barrier_has_seen_unlock(const struct output_barrier *b);
  * A frozen job's output is served only if it @is_freezing.
  */
 void output_barrier_before_wait(struct output_barrier *b, bool is_freezing);
+/* Lets the changes go whose output has arrived. Call it while the loop waits for a freeze. */
+void output_barrier_serve_now(struct output_barrier *b);
 /* Lets all requests go from now on, so that the job's processes can die. */
 void output_barrier_end(struct output_barrier *b);
 

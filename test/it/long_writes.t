@@ -52,6 +52,17 @@ moved() { # KIND [CALL]
 try "a write to a pipe goes on through moves" moved pipe
 try "... and one to a socket" moved socket
 
+# A thread that waits for its output to arrive, before it changes a file, does not freeze in the pauses of a live move.
+beside_changes() {
+	start '-n n2' "$(begin pipe)
+large, log = bytearray(b'x') * (32 << 20), os.open('log', os.O_WRONLY | os.O_CREAT)
+busy = os.fork()
+while not busy: os.write(2, b'.'); os.pwrite(log, b'x', 0)" "os.kill(busy, 9); os.waitpid(busy, 0); $rest"
+	wait_for 20 here mosixctl migrate --mode live "$job" n3
+	ends_with 1 0
+}
+try "... also in a live move, while another process prints and changes a file" beside_changes
+
 frozen() { # KIND [CALL]
 	start '-n n1' "$(begin "$@")" "$piece" "$rest"
 	here sh -ec "mosixctl freeze $job; mosixctl continue $job"

@@ -165,6 +165,15 @@ void guest_source_freeze_for_memory(struct guest *g)
 		(void)cgroup_freeze(g->copy.cgroup, 0);
 }
 
+/* A thread in a held call, or at the barrier, freezes only when we have answered. */
+static void wake_threads(void *guest)
+{
+	struct guest *g = guest;
+
+	tether_restart_calls(g->tether);
+	output_barrier_serve_now(g->barrier);
+}
+
 static void begin_source(struct guest *g, const struct guest_event *ev)
 {
 	if (ev->move)
@@ -173,8 +182,8 @@ static void begin_source(struct guest *g, const struct guest_event *ev)
 		take_checkpoint_target(g, ev->detail);
 	socket_names_stop(g->socket_names);
 	probes_stop_measuring(g->probes);
-	source.waits.wake = tether_restart_calls;
-	source.waits.arg = g->tether;
+	source.waits.wake = wake_threads;
+	source.waits.arg = g;
 	guest_source_freeze_for_memory(g);
 	move_begin();
 	begin_waiting();
