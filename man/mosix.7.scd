@@ -180,8 +180,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Calls *getppid*(2) after the caller of *mosix-run* has ended
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
-:  A shell's *<>* brings the job home. After any other such open, no data passes between a job that is away and home's
-   processes. You get no warning if the job has made that pipe, or has opened it once to read and once to write.
+:  Away, no data passes between it and home's processes. You get no warning if the job has made that pipe, or has
+   opened it once to read and once to write.
 |  Uses System V IPC or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs, and X11 windows may show wrong pixels.
    You are warned only of some clashes. Use *-h*, and *--home-shm* for named semaphores.

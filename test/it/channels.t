@@ -184,13 +184,3 @@ waiter_ends() {
 	SH
 }
 try "a worker that is terminated while it waits for a lock does not take it" waiter_ends
-
-# ------------------------------------------------------------------ named pipes
-
-commands() {
-	gives $'away\nstop' <<-'SH'
-		mosix-run -n n2 bash -c 'mkfifo control; exec 4<>file; where; exec 3<>control; : >ready; read -r word <&3; echo $word' &
-		await ready; echo stop 1<>control; wait
-	SH
-}
-try "a script that listens at its own named pipe gets a command from home" commands

@@ -90,9 +90,9 @@ try "and named pipes, in both directions" named_pipe
 
 hasty_pipe() {
 	assert_match "$(script <<-'SH'
-		$job -n n2 perl -MPOSIX -le 'mkfifo "own", 0600; open P, "+<own"; syswrite P, "token"; sysread P, $_, 9; print'
+		$job -n n2 sh -c 'mkfifo own; exec 3<>own; echo token >&3; head -n 1 <&3'
 		$job -n n2 sh -c 'test -p own && echo found'
-		$job -n n2 perl -e 'open P, "+<own"; print P "lost"'
+		$job -n n2 sh -c 'exec 3<>own; echo lost >&3'
 	SH
 	)" '^token.found.mosix-run: .* named pipe own without waiting; [^:]*$'
 }

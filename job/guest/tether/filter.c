@@ -37,13 +37,6 @@
 		SKIP(BPF_JSET, O_DIRECTORY | O_EXCL | O_TRUNC | O_PATH, 2, 0), \
 		SKIP(BPF_JSET, O_RDWR | O_NONBLOCK, 0, 1), HOLD, ALLOW
 
-/* Holds an open() with the @flags of a shell's "<>", by which scripts listen at a named pipe. */
-#define HOLD_SHELL_OPEN(call, flags)                                                     \
-	SKIP(BPF_JEQ, call, 0, 5), LOAD(flags),                                          \
-		BPF_STMT(BPF_ALU | BPF_AND | BPF_K,                                      \
-			 O_ACCMODE | O_CREAT | O_EXCL | O_TRUNC | O_APPEND | O_CLOEXEC), \
-		SKIP(BPF_JEQ, O_RDWR | O_CREAT, 0, 1), HOLD, ALLOW
-
 /* A traced process gets no shim. gdb calls ptrace() only in vfork(), too late for a move. */
 static const struct sock_filter tracers[] = {
 	SKIP(BPF_JEQ, SYS_personality, 0, 2),
@@ -70,12 +63,6 @@ static const struct sock_filter sharing[] = {
 	SKIP(BPF_JGT, SYS_shmctl, 0, 2),     SKIP(BPF_JGE, SYS_semget, 0, 2),
 	SKIP(BPF_JGT, SYS_msgctl, 1, 0),     HOLD,
 	HOLD_HASTY_OPEN(SYS_open, args[1]),  HOLD_HASTY_OPEN(SYS_openat, args[2]),
-};
-
-/* In an ordinary job, all opens that do not wait would be too many: tar and grep make no others. */
-static const struct sock_filter shell_opens[] = {
-	HOLD_SHELL_OPEN(SYS_open, args[1]),
-	HOLD_SHELL_OPEN(SYS_openat, args[2]),
 };
 
 /* A stand-in (job/carried/stand_in.h) carries no descriptors, credentials or urgent data. */
@@ -311,8 +298,6 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		count = append_stat_calls(&c->view, ret, count);
 	if (holds_sharing)
 		APPEND(ret, count, sharing);
-	else if (is_away && !spec->resident)
-		APPEND(ret, count, shell_opens);
 	if (is_away) {
 		APPEND(ret, count, mappings);
 		APPEND(ret, count, locks);
