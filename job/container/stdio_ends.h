@@ -48,6 +48,8 @@ struct stdio {
 	int pipes[LINK_STREAM_END];
 	bool input_ended[LINK_STREAM_END];
 	char pipe_keys[LINK_STREAM_END][STDIO_KEY_MAX]; /* "pipe:[INO]" */
+	/* We have closed this output's pipe. It still travels, since a restore has a new reader. */
+	bool has_lost_reader[LINK_STREAM_END];
 	/*
 	 * The guest keeps the slave open, so that the job can close all its own descriptors of it.
 	 */

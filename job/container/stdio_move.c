@@ -18,6 +18,7 @@
 #include "job/link/pieces.h"
 
 #define STDIO_VERSION 2u /* checkpoints may hold version 1, which has no extra streams */
+#define USUAL_PIPE_BYTES (64 << 10)
 
 static_assert(ENGINE_INHERIT_MAX == STDIO_INHERIT_MAX + CARRIED_MAX, "all that a job inherits");
 
@@ -73,15 +74,15 @@ static int take_contents(int fd, size_t len, struct pipe_contents *c)
 
 /*
  * Copies the contents of a pipe without consuming them, so that an aborted move has nothing to
- * undo.
+ * undo. The @fd -1 stands for an empty pipe.
  */
 static int copy_contents(int fd, struct pipe_contents *c)
 {
 	_cleanup_fd_ int in = -1, copy_read = -1, copy_write = -1;
 	int fds[2], len = 0;
 
-	c->size = fcntl(fd, F_GETPIPE_SZ);
-	if (c->size < 0 || ioctl(fd, FIONREAD, &len) < 0)
+	c->size = fd < 0 ? USUAL_PIPE_BYTES : fcntl(fd, F_GETPIPE_SZ);
+	if (c->size < 0 || (fd >= 0 && ioctl(fd, FIONREAD, &len) < 0))
 		return -errno;
 	if (len < 0 || (size_t)len > STDIO_PIPE_MAX)
 		return -EFBIG;
@@ -101,13 +102,18 @@ static int copy_contents(int fd, struct pipe_contents *c)
 	return take_contents(copy_read, (size_t)len, c);
 }
 
+static bool travels(const struct stdio *s, unsigned int stream)
+{
+	return s->pipes[stream] >= 0 || s->has_lost_reader[stream];
+}
+
 static int pack_pipe(const struct stdio *s, unsigned int stream, struct packer *p)
 {
 	_cleanup_(pipe_contents_done) struct pipe_contents c = {0};
 	int r;
 
-	pack_u8(p, s->pipes[stream] >= 0);
-	if (s->pipes[stream] < 0)
+	pack_u8(p, travels(s, stream));
+	if (!travels(s, stream))
 		return 0;
 	r = copy_contents(s->pipes[stream], &c);
 	if (r < 0)
@@ -164,7 +170,7 @@ int stdio_pack(const struct stdio *s, struct packer *p)
 
 static bool is_open_output(const struct stdio *s, unsigned int stream)
 {
-	return s->pipes[stream] >= 0 && !link_is_input(stream);
+	return travels(s, stream) && !link_is_input(stream);
 }
 
 int stdio_pack_pieces(const struct stdio *s, struct packer *p)

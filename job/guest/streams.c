@@ -820,9 +820,12 @@ static void update_stdio_watchers(struct streams *s, bool on)
 
 static void close_broken_outputs(struct streams *s)
 {
-	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
-		if (is_output_pipe(s, i) && s->stdio.pipes[i] >= 0 && endpoint_is_broken(s->ep, i))
-			watch_close(&s->pipe_io[i], &s->stdio.pipes[i]);
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
+		if (!is_output_pipe(s, i) || s->stdio.pipes[i] < 0 || !endpoint_is_broken(s->ep, i))
+			continue;
+		watch_close(&s->pipe_io[i], &s->stdio.pipes[i]);
+		s->stdio.has_lost_reader[i] = true;
+	}
 }
 
 void streams_before_wait(struct streams *s)
@@ -902,9 +905,12 @@ int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 	streams_note_settled(s, 0);
 	if (from_checkpoint)
 		endpoint_restart(s->ep, s->input_skip);
-	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
 		if (is_input_pipe(s, i))
 			note_unread(s, i);
+		else if (from_checkpoint && is_output_pipe(s, i) && s->stdio.pipes[i] < 0)
+			endpoint_put_eof(s->ep, i);
+	}
 	return 0;
 }
 

@@ -168,7 +168,8 @@ void endpoint_restart(struct endpoint *ep, uint64_t ret_skip[LINK_STREAM_END])
 		const bool closed = in->eof_delivered || in->broken;
 
 		ret_skip[s] = resumes && !closed ? in->delivered : 0;
-		*out = (struct sender){.queue = out->queue, .eof = out->eof || out->broken};
+		*out = (struct sender){.queue = out->queue,
+				       .eof = out->eof || (out->broken && s == LINK_TTY_OUT)};
 		fifo_clear(&in->queue);
 		*in = (struct receiver){.queue = in->queue};
 		pieces_done(&ep->streams[s].pieces);

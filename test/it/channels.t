@@ -108,6 +108,17 @@ lost_at_home() {
 }
 try "... also at home, and can move then" lost_at_home
 
+restored_with_reader() { # NODE
+	gives late <<-SH
+		mosix-run -n $1 far 'print(flush=True); p = select.poll(); p.register(1, 0); p.poll(); mark("ready"); await_file("go")
+		print("late", flush=True)' | read -r &
+		await ready; job=\$(mosixctl ps -o job | tail -n 1)
+		mosixctl checkpoint -q \$job saved; mosixctl kill -KILL \$job >/dev/null; wait; : >go
+		mosix-run --restore saved | cat
+	SH
+}
+for node in n1 n2; do try "a job that has lost its reader on $node gets a new one at a restore" restored_with_reader $node; done
+
 next_reader() {
 	gives $'one\ntwo' <<-'SH'
 		mkfifo pipe; mosix-run -n n2 sh -c 'echo one; await go; echo ready >&2; await on; echo two' >pipe 2>said &
