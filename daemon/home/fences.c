@@ -19,6 +19,7 @@
 #include "daemon/cluster/peer.h"
 #include "daemon/home/deputy/holds.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 
 #define TICK_SECONDS 0.1
 #define ANSWER_MS 500 /* for a link that is just being made */
@@ -29,6 +30,7 @@
 
 struct dying_job {
 	uint64_t job;
+	uint64_t held; /* whose deputy waits for it: the job itself, or its leader */
 	int64_t since_ms;
 	bool is_fenced;
 	struct dying_job *prev, *next;
@@ -121,6 +123,43 @@ static void fence(const struct job *j)
 			 jobid_str(j->id).s, node_title(j->d, node));
 }
 
+static size_t count_parts(const struct job *j)
+{
+	return j->spec->queue ? j->spec->queue->n_parts : 0;
+}
+
+/* Returns NULL if the part is gone. */
+static struct job *find_part(const struct job *j, size_t i)
+{
+	struct job *part = jobs_find(j->d, j->spec->queue->parts[i]);
+
+	return part && part->spec->queue && part->spec->queue->leader == j->id ? part : NULL;
+}
+
+/* They would otherwise run on until their job has ended. */
+static void kill_parts(const struct job *j)
+{
+	for (size_t i = 0; i < count_parts(j); i++) {
+		struct job *part = find_part(j, i);
+
+		if (part)
+			job_kill(part, "its job's deputy has died");
+	}
+}
+
+/* The last of a job and its parts ends the hold. */
+static void stop_watching(struct dying_job *x)
+{
+	const struct dying_job *other;
+	const uint64_t held = x->held;
+
+	DL_DELETE(fences.jobs, x);
+	free(x);
+	DL_SEARCH_SCALAR(fences.jobs, other, held, held);
+	if (!other)
+		hold_end(held);
+}
+
 static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
 	struct mosixd *d = w->data;
@@ -134,14 +173,12 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 		if (!j || job_has_ended(j) ||
 		    (x->is_fenced && (may_release || age_ms >= RELEASE_MS))) {
-			if (j)
-				hold_release(j);
-			DL_DELETE(fences.jobs, x);
-			free(x);
+			stop_watching(x);
 		} else if (!x->is_fenced &&
 			   (age_ms >= OVERDUE_MS || (age_ms >= ANSWER_MS && j->copy.node &&
 						     is_silent(nodes_find(d, j->copy.node))))) {
 			fence(j);
+			kill_parts(j);
 			x->is_fenced = has_news = true;
 		}
 	}
@@ -151,18 +188,32 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 		ev_timer_stop(loop, w);
 }
 
-void fences_watch(struct job *j)
+static bool watch(const struct job *held, uint64_t job)
 {
+	struct mosixd *d = held->d;
 	struct dying_job *x = malloc(sizeof(*x));
 
-	if (!x) {
+	if (!x)
+		return false;
+	*x = (struct dying_job){.job = job, .held = held->id, .since_ms = clock_ms()};
+	if (!fences.jobs)
+		timer_start(d->loop, &fences.tick, on_tick, d, TICK_SECONDS, TICK_SECONDS);
+	DL_APPEND(fences.jobs, x);
+	return true;
+}
+
+void fences_watch(struct job *j)
+{
+	if (!watch(j, j->id)) {
 		hold_release(j);
 		return;
 	}
-	*x = (struct dying_job){.job = j->id, .since_ms = clock_ms()};
-	if (!fences.jobs)
-		timer_start(j->d->loop, &fences.tick, on_tick, j->d, TICK_SECONDS, TICK_SECONDS);
-	DL_APPEND(fences.jobs, x);
+	for (size_t i = 0; i < count_parts(j); i++) {
+		const struct job *part = find_part(j, i);
+
+		if (part && watch(j, part->id))
+			hold_keep(j);
+	}
 }
 
 void fences_on_link_up(struct node *n)

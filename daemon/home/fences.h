@@ -18,7 +18,7 @@ struct job;
 struct mosixd;
 struct node;
 
-/* Watches a job that is killed and will never run again, until it has ended or is fenced. */
+/* Watches a killed job that will never run again, and its parts, until each is gone or fenced. */
 void fences_watch(struct job *j);
 void fences_on_link_up(struct node *n);
 int fences_on_list(struct mosixd *d, uint32_t from, const Mosix__Fences *m);

@@ -122,6 +122,58 @@ silent_node() {
 }
 step "a job that is killed during a cut changes no file afterwards" silent_node
 
+# A part of the job writes, while the node in the file SILENT is cut off.
+part_writes() { # SILENT
+	local caller silent
+	here sh -c 'cat >writer' <<-'SH'
+		while :; do echo old >own; [ "$told" ] || : >ready; told=1; sleep 0.05; done 2>/dev/null
+	SH
+	play <<-'PY' &
+		script = """head -n 1 "$MOSIX_NODE_FILE" >first; tail -n 1 "$MOSIX_NODE_FILE" >other
+		    exec mosix-rsh "$(cat other)" "cd $PWD; sh writer" """
+		p = start("mosix-run", "--nodes", "2", "--on", "n2,n3", "sh", "-c", script)
+		until(lambda: is_held(p))
+		open("running", "w").close()
+		until(lambda: os.path.exists("cut"))
+		p.kill()
+		p.wait()
+		with open("own", "w") as f: f.write("new")
+	PY
+	caller=$!
+	wait_for 30 here test -e running
+	silent=$(here cat "$1")
+	on_exit "lab net $silent heal"
+	lab net "$silent" cut
+	here touch cut
+	wait $caller
+	lab net "$silent" heal
+	wait_for 60 has_no_guest n2
+	wait_for 60 has_no_guest n3
+	assert_eq "$(here cat own)" new
+	wait_for 30 no_link_down
+}
+silent_part() { part_writes other; }
+step "nor does its part on a silent node" silent_part
+silent_first_node() { part_writes first; }
+step "or a part whose job's first node is silent" silent_first_node
+
+# Without room for queued signals, mosixd cannot end the thread. A stopped mosix-run outlives its parked job.
+thread_lives_on() {
+	play <<-'PY'
+		def is_traced(p): return any("\nTracerPid:\t0\n" not in open(f"/proc/{p.pid}/task/{t}/status").read()
+		                             for t in os.listdir(f"/proc/{p.pid}/task"))
+		p = start("prlimit", "--sigpending=0", "mosix-run", "sh", "-c", ": >ready; exec sleep 1000")
+		until(lambda: is_traced(p))
+		subprocess.run(["mosixctl", "park", str(p.pid)], check=True)
+		p.send_signal(signal.SIGSTOP)
+		os.waitpid(p.pid, os.WUNTRACED)
+		subprocess.run(["mosixctl", "kill", "-KILL", str(p.pid)], check=True)
+		until(lambda: not is_traced(p))
+		assert p.poll() is None
+	PY
+}
+step "mosixd lets go of a deputy's thread that does not exit" thread_lives_on
+
 home_dies() {
 	local caller
 	play >"$test_tmp/out" <<-'PY' &

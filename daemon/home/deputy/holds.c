@@ -12,11 +12,13 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
 #include <uthash.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
@@ -31,12 +33,14 @@
 
 #define STACK_BYTES (256u << 10) /* enough for the sanitizers */
 #define ENTRIES_MAX 16           /* in /proc/PID/task of a deputy */
+#define NAP_MAX_MS 1000
 
 /* The tracer frees this after its release. */
 struct hold {
 	uint64_t job;
 	pid_t pid, tid;
 	int socket; /* the deputy's connection while @hangups has it (borrowed); else -1 */
+	bool is_kept;
 	atomic_bool is_zombie;
 	sem_t released;
 	UT_hash_handle hh;
@@ -46,17 +50,30 @@ static struct hold *holds;
 /* An epoll descriptor. The loop misses the end of a connection that a full link keeps unread. */
 static struct ev_io hangups;
 
-/* A stop of the deputy may catch the thread before it exits. */
-static bool await_zombie(pid_t tid)
+/*
+ * Returns when the thread is a zombie, or at the release: a user's thread need never exit. A stop
+ * of the deputy may catch it first.
+ */
+static void await_zombie(struct hold *h)
 {
-	siginfo_t info;
+	for (int nap_ms = 1;; nap_ms = MIN(2 * nap_ms, NAP_MAX_MS)) {
+		const struct timespec until = clock_deadline(nap_ms);
+		siginfo_t info = {0};
 
-	while (waitid(P_PID, (id_t)tid, &info, WEXITED | WNOWAIT | __WALL) == 0) {
-		if (info.si_code != CLD_TRAPPED)
-			return true;
-		(void)ptrace(PTRACE_CONT, tid, 0L, info.si_status >> 8 ? 0L : (long)info.si_status);
+		if (sem_clockwait(&h->released, CLOCK_MONOTONIC, &until) == 0) {
+			sem_post(&h->released);
+			return;
+		}
+		if (waitid(P_PID, (id_t)h->tid, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) < 0)
+			return;
+		if (info.si_code == CLD_TRAPPED) {
+			(void)ptrace(PTRACE_CONT, h->tid, 0L,
+				     info.si_status >> 8 ? 0L : (long)info.si_status);
+		} else if (info.si_pid) {
+			h->is_zombie = true;
+			return;
+		}
 	}
-	return false;
 }
 
 /* The end of this thread lets go of the traced one. */
@@ -66,7 +83,8 @@ static void *trace(void *arg)
 	const bool is_traced = ptrace(PTRACE_SEIZE, h->tid, 0L, 0L) == 0;
 
 	(void)tgkill(h->pid, h->tid, DEPUTY_END_THREAD_SIGNAL);
-	h->is_zombie = is_traced && await_zombie(h->tid);
+	if (is_traced)
+		await_zombie(h);
 	while (sem_wait(&h->released) < 0)
 		;
 	free(h);
@@ -149,11 +167,11 @@ static void unwatch(struct hold *h)
 	h->socket = -1;
 }
 
-static struct hold *find(const struct job *j)
+static struct hold *find(uint64_t job)
 {
 	struct hold *h;
 
-	HASH_FIND(hh, holds, &j->id, sizeof(j->id), h);
+	HASH_FIND(hh, holds, &job, sizeof(job), h);
 	return h;
 }
 
@@ -178,9 +196,9 @@ void hold_take(struct job *j, const struct client *c)
 	watch(j->d, h, client_fd(c));
 }
 
-void hold_release(struct job *j)
+void hold_end(uint64_t job)
 {
-	struct hold *h = find(j);
+	struct hold *h = find(job);
 
 	if (!h)
 		return;
@@ -190,6 +208,24 @@ void hold_release(struct job *j)
 	if (h->is_zombie)
 		(void)waitpid(h->tid, NULL, WNOHANG | __WALL);
 	sem_post(&h->released);
+}
+
+void hold_release(struct job *j)
+{
+	const struct hold *h = find(j->id);
+
+	if (h && !h->is_kept)
+		hold_end(j->id);
+}
+
+void hold_keep(const struct job *j)
+{
+	struct hold *h = find(j->id);
+
+	if (!h)
+		return;
+	unwatch(h); /* a dropped job does not tell us when its connection is closed */
+	h->is_kept = true;
 }
 
 /* A process that exits gives up its memory before it closes its descriptors. */
@@ -202,7 +238,7 @@ static bool is_exiting(pid_t pid)
 
 bool hold_check(struct job *j, bool has_hung_up)
 {
-	struct hold *h = find(j);
+	struct hold *h = find(j->id);
 
 	if (h && has_hung_up)
 		unwatch(h);
