@@ -241,7 +241,8 @@ static void install_tether(const struct init_spec *s)
 	reset_signals(s->ignored_signals);
 	umask((mode_t)s->umask);
 	for (size_t i = 0; i < s->limit_count; i++)
-		set_limit(&s->limits[i]);
+		if (s->limits[i].resource != RLIMIT_NOFILE)
+			set_limit(&s->limits[i]);
 	init_become_user(s);
 	enter_directory(s);
 	report_changed_scripts(s);
@@ -252,6 +253,10 @@ static void install_tether(const struct init_spec *s)
 	/* Not sooner: a held stat() may need a pull, and a job cannot move while it starts. */
 	if (s->tether_size)
 		install_tether(s);
+	/* Nobody can send a descriptor while its user has more in flight than this limit. */
+	for (size_t i = 0; i < s->limit_count; i++)
+		if (s->limits[i].resource == RLIMIT_NOFILE)
+			set_limit(&s->limits[i]);
 	if (s->closed_input)
 		close(STDIN_FILENO);
 	(void)syscall(SYS_rt_sigprocmask, SIG_SETMASK, &s->blocked_signals, NULL,
