@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
@@ -36,15 +37,22 @@ struct output_file {
 	off_t end; /* the job's last offset, or -1 */
 };
 
+/* The caller may end right after it has reaped us. epoll keeps the order of the two ends. */
 [[noreturn]] static void report_death(int deputy, pid_t caller_pid, int ready)
 {
-	const int caller = pidfd_open(caller_pid, 0);
+	const int caller = pidfd_open(caller_pid, 0), ends = epoll_create1(0);
+	struct epoll_event first = {.events = EPOLLIN, .data.fd = caller};
+	const bool is_watched = epoll_ctl(ends, EPOLL_CTL_ADD, caller, &first) == 0;
 
+	first.data.fd = deputy;
+	(void)epoll_ctl(ends, EPOLL_CTL_ADD, deputy, &first);
 	close(STDIN_FILENO);
 	close(STDOUT_FILENO);
 	close(ready);
 	witness_erase_command_line();
-	if (fd_poll(deputy, POLLIN, -1) > 0 && (caller < 0 || fd_poll(caller, POLLIN, 0) > 0))
+	while (epoll_wait(ends, &first, 1, -1) < 0 && errno == EINTR)
+		;
+	if ((!is_watched || first.data.fd == caller) && fd_poll(deputy, POLLIN, -1) > 0)
 		dprintf(STDERR_FILENO, "mosix-run: killed before its job, which may overwrite what "
 				       "is written next to "
 				       "standard output; use >> or mosix-run --pipe-output\n");
