@@ -84,12 +84,16 @@ int thread_interrupt(pid_t tid, int signal)
 
 int thread_stop(struct thread_stop *t, pid_t tid)
 {
+	struct proc_stat st;
 	int r;
 
 	*t = (struct thread_stop){tid};
 	if (tasks_has_vfork_child(tid))
 		return -EBUSY;
 	r = thread_seize(tid, 0);
+	/* Every deputy has a zombie thread (cli/run/deputy/hold_thread.h). */
+	if (r == -EPERM && proc_stat(tid, &st) == 0 && st.state == 'Z')
+		return -ESRCH;
 	if (r < 0)
 		return r;
 	r = thread_interrupt(tid, 0);

@@ -95,6 +95,16 @@ static_program() { # STEP [WAITS-IN-VFORK]
 }
 try "the write of a static program goes on through moves" static_program moved
 
+has_child_job() { [ "$(here mosixctl ps --tree -o name | grep -c tail)" = 1 ]; }
+beside_deputy() {
+	start '--on n2 --send tail' "import subprocess; sent = subprocess.Popen(['tail', '-f', '/dev/null'])
+$(begin "$@")" "sent.kill(); sent.wait(); $rest"
+	wait_for 20 has_child_job
+	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
+	ends_with 1 0
+}
+try "... and through the freeze of a family" static_program beside_deputy
+
 signalled() {
 	start '-n n1' "$(begin pipe)" 'os.kill(child, signal.SIGUSR1); print(os.waitstatus_to_exitcode(os.wait()[1]))'
 	job_move "$name" n2
