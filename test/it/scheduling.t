@@ -97,7 +97,10 @@ ask() {
 	wait_for 20 alice "test -e $1.out"
 	alice "cat $1.out"
 }
-stop() { lab sh n1 mosixctl kill -KILL "$(job_id "$1")"; }
+stop() {
+	lab sh n1 mosixctl kill -KILL "$(job_id "$1")"
+	wait_for 60 fails job_id "$1"
+}
 move() { wait_for 20 lab sh n1 sh -c "mosixctl migrate $(job_id "$1") $2 >/tmp/said 2>&1"; }
 said() { lab sh n1 cat /tmp/said; }
 
