@@ -60,7 +60,7 @@ const SWITCHED = {
 	continue: ['goes on', 'go on'],
 };
 
-/** @param {keyof SWITCHED} command @param {Job[]} jobs */
+/** @param {keyof typeof SWITCHED} command @param {Job[]} jobs */
 export const control = (command, ...jobs) => act(`${command} ${titleOf(jobs)}`, async () => {
 	await runForEach(command, jobs);
 	return `${sentence(jobs, SWITCHED[command][0], SWITCHED[command][1])}.`;
