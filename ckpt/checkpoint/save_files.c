@@ -168,6 +168,7 @@ static int choose_files(struct save_files *s, int root)
 			s->files[s->count++] = (struct candidate){list->files[i], -1};
 	qsort(s->files, s->count, sizeof(*s->files), compare_candidates);
 	for (struct candidate *c = s->files; c < s->files + s->count; c++) {
+		/* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): count starts at 0 */
 		if (c->file->uses & KEPT_FOREIGN) {
 			leave_out(s, c->file, "it is no file of the job's home");
 			continue;

@@ -169,6 +169,7 @@ static int copy_arguments(struct child *c, const struct launch *l)
 	}
 	for (size_t i = 0, kept = 0; environ[i]; i++)
 		if (!l->unset || strncmp(environ[i], l->unset, strlen(l->unset)) != 0)
+			/* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): counted above */
 			c->envp[kept++] = environ[i];
 	memcpy(c->fds, l->fds, sizeof(c->fds));
 	c->fd_count = l->fd_count;

@@ -51,7 +51,7 @@ static int bind_in_empty_root(void *arg)
 	int file;
 
 	if (fs < 0 || fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0 ||
-	    fchdir(fsmount(fs, 0, 0)) < 0 || chroot(".") < 0)
+	    fchdir(fsmount(fs, 0, 0)) < 0 || chroot(".") < 0 || chdir("/") < 0)
 		return -errno;
 	umask(0);
 	for (char *slash = path; (slash = strchr(slash + 1, '/'));) {

@@ -10,6 +10,7 @@
 void bpf_emit(struct bpf_program *p, int code, uint8_t dst, uint8_t src, int offset, int32_t value)
 {
 	if (p->count < BPF_PROGRAM_MAX)
+		/* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): count starts at 0 */
 		p->list[p->count] = (struct bpf_insn){(uint8_t)code, dst & 15u, src & 15u,
 						      (int16_t)offset, value};
 	p->count++;

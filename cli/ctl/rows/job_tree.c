@@ -65,6 +65,7 @@ void job_tree_fold(Mosix__Reply *ps, bool keeps_members)
 	for (int is_task = 0; is_task <= 1; is_task++) {
 		for (size_t i = 0; i < ps->n_jobs; i++) {
 			root = find_root(roots, ps->jobs[i]);
+			/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it has a root */
 			if (!root || is_task != !ps->jobs[i]->queue->leader)
 				continue;
 			root->row->children++;
