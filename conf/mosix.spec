@@ -12,7 +12,12 @@ License:        GPL-2.0-or-later
 Source0:        mosix.tar.gz
 ExclusiveArch:  x86_64
 
-BuildRequires:  gcc
+# CC may name a GCC 16 from elsewhere, which cannot load the system's plugin annobin.
+%if "%{getenv:CC}" == ""
+BuildRequires:  gcc >= 16
+%else
+%undefine _annotated_build
+%endif
 BuildRequires:  glibc-static
 BuildRequires:  libev-devel
 BuildRequires:  mandoc

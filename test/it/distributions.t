@@ -100,11 +100,21 @@ upgraded_and_removed() { # SUITE KIND
 	wait_for 10 job_ended stays
 }
 
+built() { # SUITE KIND
+	mksystem "$@" || {
+		[ $? != 77 ] || skip "needs micromamba"
+		return 1
+	}
+	: >"$test_tmp/built"
+}
+
 # steps_on NAME SUITE KIND [SUITE2]
 steps_on() {
 	local failed=$steps_failed
-	try "$1: the package builds" mksystem "${4:-$2}" "$3"
-	[ "$steps_failed" != "$failed" ] || try "$1: it installs" installed "${@:2}"
+	rm -f "$test_tmp/built"
+	try "$1: the package builds" built "${4:-$2}" "$3"
+	[ -e "$test_tmp/built" ] || return 0
+	try "$1: it installs" installed "${@:2}"
 	[ "$steps_failed" = "$failed" ] || return 0
 	try "$1: jobs run" jobs_run
 	try "$1: criu suits the kernel, or check names the remedy, which helps" criu_suits "$2"
