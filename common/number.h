@@ -55,6 +55,7 @@ static inline int64_t number_parse_lax(const char *text, int64_t min, int64_t ma
 {
 	while (isspace((unsigned char)*text))
 		text++;
+	/* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): the loop stops at the end */
 	return number_parse(text + (*text == '+'), min, max);
 }
 

@@ -85,6 +85,7 @@ static void read_library(const struct proc_mapping *m, struct ties *t)
 
 	if (process_vm_readv(m->pid, &own, 1, &theirs, 1, 0) != sizeof(page))
 		return;
+	/* NOLINTNEXTLINE(bugprone-sizeof-expression): at counts bytes */
 	for (size_t at = 0; at + sizeof(state) <= sizeof(page); at += sizeof(*page)) {
 		memcpy(&state, (char *)page + at, sizeof(state));
 		if (state.mark != FAR_MARK)

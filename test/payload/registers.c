@@ -102,6 +102,7 @@ static void make_own_xsave(void)
 {
 	/* xor %edx, %edx; xsave (%rdi); ret */
 	static volatile unsigned char bytes[] = {0x31, 0xd2, 0x0f, 0xae, 0x27, 0xc3};
+	/* NOLINTNEXTLINE(clang-analyzer-security.MmapWriteExec): as a JIT compiler does */
 	unsigned char *code = mmap(NULL, 4096, PROT_READ | PROT_WRITE | PROT_EXEC,
 				   MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 

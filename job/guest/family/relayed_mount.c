@@ -49,6 +49,7 @@ static struct fuse_attr describe(const struct relayed_mount *m, uint64_t inode, 
 	if (inode < FIRST_INODE)
 		return (struct fuse_attr){.ino = inode, .mode = S_IFDIR | 0700, .nlink = 1};
 	return (struct fuse_attr){
+		/* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): the kernel got it from us */
 		.ino = number_after(m->stdio->pipe_keys[inode - FIRST_INODE], "[", 10),
 		.size = size,
 		.blocks = howmany(size, DEV_BSIZE),

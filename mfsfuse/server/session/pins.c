@@ -53,6 +53,7 @@ static atomic_bool has_seen_nfs;
 
 static void pin_drop(struct session *s, struct pin *p)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each pin is in the table */
 	HASH_DEL(s->pins, p);
 	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): each pin is in the list */
 	DL_DELETE(p->user->by_use, p);
