@@ -241,7 +241,7 @@ and free memory.
 	one input at the same time. Bytes that the job does not read are lost, and a file appears as a pipe.
 
 *--pipe-output*
-	Give the job a pipe even if standard output is a file; *--checkpoint-every* implies this.
+	Give the job a pipe even if standard output or error is a file; *--checkpoint-every* implies this.
 	Away from home, a pipe is faster for many small writes. It also spares programs that watch the
 	file an IN_CLOSE_WRITE at each move.
 
@@ -344,14 +344,20 @@ only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* wo
 input at the same time, use *--read-ahead*. Without it, *mosix-run* fails when it notices the other reader; it cannot
 notice one if all bytes of the input are the same.
 
-If you redirect standard input or output to a file, the job gets that file. In these cases it gets a pipe instead, in which
-a seek fails with "Illegal seek":
+If you redirect standard input or output to a file, the job gets that file. In these cases it gets a pipe for input,
+and has an output file only while it is at home:
 
 - The descriptor is standard error, or shares its file with standard error, as after *2>&1*. With *--spread* the job
   gets that file, and the messages of *mosix-run* may then wait until its end.
 - Other processes may write at the same offset, as in *{ a & mosix-run b; } >log*.
-- The file is locked, or not every node can open it. That is so for a deleted file, and in _/dev/shm_, _/run_
-  or _same_trees_.
+- The file is locked, deleted, or in _/dev/shm_ or _/run_.
+
+Away from home, a pipe stands for such an output file. The job can still seek in it, truncate it and sync it. It comes home to lock the file or to use
+*pwrite*(2). It does not leave while it holds a POSIX lock on the file, or while it has opened _/dev/stdout_ and would write
+there before the file's end.
+
+A restored job always has a pipe, in which a seek fails with "Illegal seek". So has a job with *--spread* in the cases
+above, and any job for a file in _same_trees_ that it would otherwise open itself.
 
 Writes of up to 4096 bytes stay whole when several jobs share a pipe. If a signal to *mosix-run* kills the
 program, and the reader takes no output for 2 seconds, the rest is dropped.

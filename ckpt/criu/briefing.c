@@ -97,6 +97,12 @@ void briefing_set_carried(struct briefing *b, const struct carried_file *files, 
 		b->file->carried[b->file->carried_count++] = files[i];
 }
 
+void briefing_add_lent(struct briefing *b, const struct lent_file *file)
+{
+	if (b->file->lent_count < LENT_MAX)
+		b->file->lent[b->file->lent_count++] = *file;
+}
+
 void briefing_limit_processes(struct briefing *b, uint64_t max_processes)
 {
 	b->file->max_processes = max_processes;

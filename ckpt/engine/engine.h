@@ -39,6 +39,7 @@
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/protocol.h"
 #include "common/err.h"
+#include "common/files/lent_file.h"
 #include "common/rights/file_user.h"
 #include "common/step_times.h"
 
@@ -71,6 +72,8 @@ struct engine_event {
 struct engine_inherit {
 	const char *key; /* criu's name at the source: "pipe:[INO]" or "tty[RDEV:DEV]" */
 	int fd;          /* destination: its replacement (borrowed) */
+	/* The job gets that very open file (common/files/lent_file.h). */
+	bool is_lent_file;
 };
 
 struct engine_dump {
@@ -102,6 +105,8 @@ struct engine_dump {
 	const struct own_terminals *terminals; /* engine_dump(): or NULL */
 	const struct carried_file *carried;    /* engine_dump() */
 	size_t carried_count;
+	const struct lent_file *lent; /* engine_dump() */
+	size_t lent_count;
 
 	/* For engine_dump(); see doc/files.md. */
 	bool renumber_files; /* as in the job's spec */

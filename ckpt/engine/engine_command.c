@@ -174,6 +174,8 @@ int engine_dump(struct engine *en, const struct engine_dump *d)
 	m.has_lacks_locks = m.lacks_locks = d->lacks_locks;
 	m.has_carried = d->carried_count > 0;
 	m.carried = as_binary_data(d->carried, d->carried_count * sizeof(*d->carried));
+	m.has_lent = d->lent_count > 0;
+	m.lent = as_binary_data(d->lent, d->lent_count * sizeof(*d->lent));
 	m.has_state = true;
 	m.state = as_binary_data(d->state, d->state_len);
 	if (d->terminals) {
@@ -257,6 +259,7 @@ static int send_inherit(struct engine *en, const struct engine_inherit *in)
 	int r;
 
 	m.key = as_proto_string(in->key);
+	m.has_is_lent_file = m.is_lent_file = in->is_lent_file;
 	r = engine_command(en, WORKER_INHERIT, &m.base, in->fd);
 	if (r == 0)
 		chan_write(en->chan); /* a channel queues fewer descriptors than a socket */

@@ -72,6 +72,15 @@ static int stat_file(const char *path, struct statx *ret)
 	return readlink(fd_link(fd).s, &first, 1) == 1 && first != '/' ? -ESRCH : 0;
 }
 
+/* A running shell may have put its output back on the descriptor since the walk has met it. */
+static bool has_become_lent(struct holding *h, const struct statx *now)
+{
+	struct statx before;
+
+	return holding_find_lent(h, now) &&
+	       !(holding_stat(h, &before) && holding_find_lent(h, &before));
+}
+
 /* Returns -ESRCH if the process no longer holds the file. */
 static int check_path(struct look *l, struct holding *h, const char *name)
 {
@@ -82,6 +91,8 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 
 	if (r < 0)
 		return r == -ESRCH ? r : 0;
+	if (has_become_lent(h, &st))
+		return -ESRCH;
 	if (S_ISBLK(st.stx_mode) ||
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
 		look_report(l, RESOURCE_DEVICE, h, NULL);
@@ -257,4 +268,39 @@ int files_check(struct look *l, struct job_process *p)
 	}
 	check_mappings(l, p);
 	return process_list(p, HOLDS_DESCRIPTOR | HOLDS_MAPPING);
+}
+
+/* ------------------------------------------------------------------ lent files */
+
+/* The deputy's open file keeps its flock and OFD locks, but no others. */
+static bool loses_lock(const char *info, bool is_shared)
+{
+	if (!is_shared)
+		return strstr(info, "\nlock:");
+	return strstr(info, " POSIX ") || strstr(info, " LEASE ");
+}
+
+static bool writes_at_end(struct holding *h, const char *info)
+{
+	struct statx st;
+
+	return number_after(info, "\nflags:", 8) & O_APPEND ||
+	       (holding_stat(h, &st) && number_after(info, "pos:", 10) == st.stx_size);
+}
+
+void files_check_lent(struct look *l)
+{
+	const struct lent_file *file;
+
+	if (!look_wants_any(l, RESOURCE_OUTPUT_LOCK, RESOURCE_OUTPUT_OFFSET))
+		return;
+	for (struct holding *h = NULL; (file = snapshot_next_lent(l->snapshot, &h));) {
+		const bool is_shared = lent_file_is_shared(file, h->pid, h->number);
+		const char *info = holding_info(h);
+
+		if (info && loses_lock(info, is_shared))
+			look_report(l, RESOURCE_OUTPUT_LOCK, h, NULL);
+		else if (info && !is_shared && !writes_at_end(h, info))
+			look_report(l, RESOURCE_OUTPUT_OFFSET, h, NULL);
+	}
 }

@@ -7,5 +7,7 @@
 
 /* Checks the links, descriptors and mappings of @p. Returns 0 or a negative errno. */
 int files_check(struct look *l, struct job_process *p);
+/* Checks what the job has done to its lent files, which become pipes. */
+void files_check_lent(struct look *l);
 
 #endif

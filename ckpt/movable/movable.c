@@ -138,6 +138,7 @@ static int check_job(struct look *l)
 	r = check_holdings(l);
 	if (r < 0)
 		return r;
+	files_check_lent(l);
 	check_family_pipe(l);
 	home_ties_check(l);
 	if (look_wants(l, RESOURCE_LARGE_IMAGE) && !look_is_done(l))

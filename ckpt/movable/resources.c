@@ -198,6 +198,13 @@ static const struct {
 	[RESOURCE_SHARED_MEMORY] = {FOR(0, 0, 0, VETOES),
 		.tie = "shares memory through {held}; pass the data in messages or files instead"},
 
+	/* lent files; a restored job has another output anyway */
+	[RESOURCE_OUTPUT_LOCK] = {FOR(DELAYS, 0, DELAYS, 0),
+		"it holds a lock on its output file {file}{in}; try again when it does not"},
+	[RESOURCE_OUTPUT_OFFSET] = {FOR(DELAYS, 0, DELAYS, 0),
+		"it has opened its output file {file} again through /dev, and would write over a "
+		"part of it{in}; close descriptor {fd}, or open it for appending"},
+
 	/* watches */
 	[RESOURCE_WATCHED_NAMES] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES),
 		"{process} watches for new files, and might take an old one for new after a "

@@ -50,3 +50,13 @@ void briefed_report(enum briefing_report report)
 	if (b)
 		atomic_fetch_or(&b->reports, report);
 }
+
+const struct lent_file *briefed_lent_file(int fd)
+{
+	const struct briefing_file *b = briefed_file();
+	struct statx st;
+
+	if (!b || !b->lent_count || !lent_file_stat(fd, &st))
+		return nullptr;
+	return lent_file_find(b->lent, b->lent_count, &st, getpid(), fd);
+}

@@ -8,5 +8,7 @@
 /* Returns the briefing, or NULL in a program for which it is not meant. */
 struct briefing_file *briefed_file(void);
 void briefed_report(enum briefing_report report);
+/* Returns the lent file that our descriptor @fd has open, or NULL. */
+const struct lent_file *briefed_lent_file(int fd);
 
 #endif

@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #include "ckpt/process/carried_file.h"
+#include "common/files/lent_file.h"
 
 /*
  * The environment variable with the path of the file. A new layout needs a new variable name,
@@ -71,6 +72,8 @@ struct briefing_file {
 	uint32_t carried_count;
 	struct carried_file carried[CARRIED_MAX];
 	uint64_t max_processes; /* as in struct namespace_owner */
+	uint32_t lent_count;
+	struct lent_file lent[LENT_MAX];
 };
 
 static inline int held_compare(const void *first, const void *second)

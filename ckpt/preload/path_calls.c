@@ -18,11 +18,13 @@
 
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/dump/hide_carried.h"
+#include "ckpt/preload/dump/hide_lent.h"
 #include "ckpt/preload/dump/hide_relayed.h"
 #include "ckpt/preload/dump/interference.h"
 #include "ckpt/preload/file_owner.h"
 #include "ckpt/preload/graft.h"
 #include "ckpt/preload/hide_mounts.h"
+#include "ckpt/preload/restore/share_lent.h"
 #include "ckpt/preload/user_paths.h"
 #include "ckpt/preload/worker_files.h"
 #include "common/fd.h"
@@ -55,9 +57,12 @@ static bool is_prepared_ghost(int dir, const char *path)
 
 static int open_file(int dir, const char *path, int flags, mode_t mode)
 {
-	/* A job of root may hold a user's file. criu sets these bits again after the owner. */
-	int fd = user_paths_open(dir, path, flags, mode & ~(mode_t)(S_ISUID | S_ISGID));
+	int fd;
 
+	if (share_lent && share_lent(dir, path, flags, &fd))
+		return fd;
+	/* A job of root may hold a user's file. criu sets these bits again after the owner. */
+	fd = user_paths_open(dir, path, flags, mode & ~(mode_t)(S_ISUID | S_ISGID));
 	if (fd < 0 && errno == EEXIST && is_prepared_ghost(dir, path))
 		fd = user_paths_open(dir, path, (flags & ~(O_CREAT | O_EXCL)) | O_NOFOLLOW, 0);
 	if (fd >= 0 && flags & O_CREAT && flags & O_EXCL)
@@ -66,6 +71,8 @@ static int open_file(int dir, const char *path, int flags, mode_t mode)
 		worker_files_note(dir, path);
 	if (hide_carried_info)
 		fd = hide_carried_info(fd, path);
+	if (hide_lent_info)
+		fd = hide_lent_info(fd, path);
 	if (interference_edit_status)
 		fd = interference_edit_status(fd, path);
 	return graft_into(hide_mounts_in(worker_files_replace_smaps(fd, path), dir, path), path);
@@ -121,8 +128,11 @@ REPLACE(stat64, const char *path, struct stat *ret)
 
 REPLACE(fstat64, int fd, struct stat *ret)
 {
-	int r = user_paths_fstat(fd, ret);
+	int r = hide_lent ? hide_lent(fd, ret) : 0;
 
+	if (r)
+		return r < 0 ? r : 0;
+	r = user_paths_fstat(fd, ret);
 	if (r == 0 && hide_carried)
 		r = hide_carried(fd, ret);
 	return r == 0 && hide_relayed ? hide_relayed(fd, ret) : r;

@@ -49,6 +49,8 @@ struct snapshot {
 static struct {
 	struct carried_file files[CARRIED_MAX];
 	size_t count;
+	struct lent_file lent[LENT_MAX];
+	size_t lent_count;
 } hidden;
 
 static int note_error(struct snapshot *s, int r)
@@ -118,6 +120,12 @@ void snapshot_hide(const struct carried_file *files, size_t count)
 		hidden.files[hidden.count] = files[hidden.count];
 }
 
+void snapshot_hide_lent(const struct lent_file *file)
+{
+	if (hidden.lent_count < LENT_MAX)
+		hidden.lent[hidden.lent_count++] = *file;
+}
+
 void snapshot_show_hidden(struct snapshot *s)
 {
 	if (s)
@@ -135,14 +143,28 @@ void snapshot_hide_containers(struct snapshot *s, pid_t init)
 	}
 }
 
+static const struct lent_file *find_lent(struct holding *h)
+{
+	const struct lent_file *file;
+	struct statx st;
+
+	if (!hidden.lent_count || !holding_stat(h, &st))
+		return nullptr;
+	file = holding_find_lent(h, &st);
+	return file && holding_access(h) & W_OK ? file : nullptr;
+}
+
 static bool is_hidden(struct holding *h)
 {
 	struct statx st;
 
 	if (h->process->hides_files && holding_is(h, "/"))
 		return true;
-	if (!hidden.count || h->process->snapshot->shows_hidden || h->kind != HOLDS_DESCRIPTOR ||
-	    !holding_stat(h, &st))
+	if (h->process->snapshot->shows_hidden || h->kind != HOLDS_DESCRIPTOR)
+		return false;
+	if (find_lent(h))
+		return true;
+	if (!hidden.count || !holding_stat(h, &st))
 		return false;
 	for (size_t i = 0; i < hidden.count; i++)
 		if (carried_file_is(&hidden.files[i], file_dev(&st), st.stx_ino, h->pid, h->number))
@@ -177,6 +199,21 @@ bool snapshot_next(struct snapshot *s, unsigned int kinds, struct holding **h)
 		if (process_next(p, kinds, h))
 			return true;
 	return false;
+}
+
+const struct lent_file *snapshot_next_lent(struct snapshot *s, struct holding **h)
+{
+	const struct lent_file *file = nullptr;
+	bool showed_hidden;
+
+	if (!s || !hidden.lent_count)
+		return nullptr;
+	showed_hidden = s->shows_hidden;
+	s->shows_hidden = true;
+	while (!file && snapshot_next(s, HOLDS_DESCRIPTOR, h))
+		file = find_lent(*h);
+	s->shows_hidden = showed_hidden;
+	return file;
 }
 
 int snapshot_each_socket(const char *cgroup, int (*fn)(void *arg, pid_t pid, int number, int fd),
@@ -401,6 +438,13 @@ bool holding_is(struct holding *h, const char *prefix)
 bool holding_is_same_file(const struct holding *h, pid_t pid, int number)
 {
 	return syscall(SYS_kcmp, h->pid, pid, KCMP_FILE, h->number, number) == 0;
+}
+
+const struct lent_file *holding_find_lent(const struct holding *h, const struct statx *st)
+{
+	if (h->kind != HOLDS_DESCRIPTOR)
+		return nullptr;
+	return lent_file_find(hidden.lent, hidden.lent_count, st, h->pid, h->number);
 }
 
 /* The mode of the link shows how the file is open. */

@@ -21,6 +21,7 @@
 
 #include "ckpt/process/carried_file.h"
 #include "common/cleanup.h"
+#include "common/files/lent_file.h"
 #include "common/system/proc.h"
 #include "common/system/proc_maps.h"
 
@@ -69,7 +70,9 @@ int snapshot_error(const struct snapshot *s);
 /* From now on, all walks of this process skip the descriptors of these files, at most CARRIED_MAX.
  */
 void snapshot_hide(const struct carried_file *files, size_t count);
-/* Exempts @s from that, for a search of the others who have a file open. */
+/* The same for one more lent file, of at most LENT_MAX, unless it is open only for reading. */
+void snapshot_hide_lent(const struct lent_file *file);
+/* Exempts @s from both, for a search of the others who have a file open. */
 void snapshot_show_hidden(struct snapshot *s);
 /*
  * Lets the walks of @s skip the files of processes that have other mounts than @init. These may lie
@@ -81,6 +84,8 @@ bool snapshot_has_process(const struct snapshot *s, pid_t pid);
 /* A walk begins with NULL: `for (struct holding *h = NULL; snapshot_next(s, kinds, &h);)`. */
 bool snapshot_next_process(struct snapshot *s, struct job_process **p);
 bool snapshot_next(struct snapshot *s, unsigned int kinds, struct holding **h);
+/* Walks the descriptors that snapshot_hide_lent() hides. Returns the file of *@h, or NULL. */
+const struct lent_file *snapshot_next_lent(struct snapshot *s, struct holding **h);
 
 /*
  * Takes a snapshot of @cgroup, and calls @fn for each socket until it returns non-zero. Returns
@@ -115,6 +120,8 @@ const char *holding_info(struct holding *h);
 bool holding_is(struct holding *h, const char *prefix);
 /* True if this descriptor and the descriptor @number of @pid are one open file. */
 bool holding_is_same_file(const struct holding *h, pid_t pid, int number);
+/* Returns the lent file that this descriptor is if it has the attributes @st; or NULL. */
+const struct lent_file *holding_find_lent(const struct holding *h, const struct statx *st);
 /* Returns R_OK and W_OK as the file was opened; 0 for O_PATH, or if it has been closed. */
 int holding_access(struct holding *h);
 /* Get the basic attributes and the mount: from the kernel's cache, or as stat() does. */

@@ -21,6 +21,7 @@
 #include "ckpt/criu/criu_log.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
 #include "ckpt/sockets/unread_input.h"
@@ -428,13 +429,27 @@ static int on_recv(struct destination *d, const struct chan_frame *f)
 	return r < 0 ? r : xfer_receiver_new(&d->receiver, d->net, d->images_fd, memory, d->pages);
 }
 
+static bool note_lent_file(struct destination *d, int fd)
+{
+	struct lent_file file;
+	struct statx st;
+
+	if (!lent_file_stat(fd, &st))
+		return false;
+	file = lent_file_from(&st);
+	briefing_add_lent(d->w->briefing, &file);
+	snapshot_hide_lent(&file);
+	return true;
+}
+
 static int on_inherit(struct destination *d, const struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Worker__Inherit *m =
 		msg_unpack(&worker__inherit__descriptor, f->body, f->len);
 	_cleanup_fd_ int fd = chan_take_fd(d->w->chan);
 
-	if (!m || !m->key || fd < 0 || d->inherit_count == ENGINE_INHERIT_MAX)
+	if (!m || !m->key || fd < 0 || d->inherit_count == ENGINE_INHERIT_MAX ||
+	    (m->is_lent_file && !note_lent_file(d, fd)))
 		return -EPROTO;
 	d->inherit_key[d->inherit_count] = strdup(m->key);
 	if (!d->inherit_key[d->inherit_count])

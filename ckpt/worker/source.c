@@ -536,10 +536,15 @@ static int brief_criu(struct source *s)
 {
 	const struct carried_file *carried = (const void *)s->cmd->carried.data;
 	const size_t count = MIN(s->cmd->carried.len / sizeof(*carried), CARRIED_MAX);
+	const struct lent_file *lent = (const void *)s->cmd->lent.data;
 
 	s->user = (struct file_user){s->cmd->uid, s->cmd->gid, s->cmd->groups, s->cmd->n_groups};
 	briefing_set_carried(s->w->briefing, carried, count);
 	snapshot_hide(carried, count);
+	for (size_t i = 0; i < s->cmd->lent.len / sizeof(*lent); i++) {
+		briefing_add_lent(s->w->briefing, &lent[i]);
+		snapshot_hide_lent(&lent[i]);
+	}
 	return briefing_set_job(s->w->briefing, BRIEFING_DUMP, &s->user, s->images_fd,
 				s->cmd->mounts, s->cmd->n_mounts, &s->err);
 }

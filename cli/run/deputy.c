@@ -291,6 +291,8 @@ static void obey(struct deputy *d, const struct link_frame *f)
 		terminal_note_unread(d->terminal, f);
 	else if (d->child_job)
 		check(d, child_job_obey(d->child_job, f));
+	else if (kind == LINK_CALL)
+		check(d, outputs_answer_call(d->outputs, f));
 	endpoint_control_done(d->ep);
 
 	if (kind == LINK_STOPPED && !has_ended) {
@@ -309,6 +311,8 @@ static bool is_held(struct deputy *d, const struct link_frame *f)
 {
 	if (d->child_job)
 		return child_job_holds(d->child_job, f);
+	if (f->kind == LINK_CALL)
+		return outputs_hold_call(d->outputs, f);
 	return f->kind == LINK_KILL && outputs_can_catch_up(d->outputs);
 }
 

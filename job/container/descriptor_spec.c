@@ -10,6 +10,7 @@
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
+#include "job/container/job_spec.h"
 
 static_assert((int)INIT_COPY == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
 		      (int)INIT_STREAM == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
@@ -52,6 +53,7 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 
 	if (d->base.n_unknown_fields || d->number > INT_MAX ||
 	    (d->has_path && !has_valid_path(d)) ||
+	    (d->lends_file && (!is_stream(d) || link_is_input(d->source) || d->has_path)) ||
 	    (d->on_demand && (!s->automatic || !is_stream(d) || !link_is_input(d->source))) ||
 	    (index && d->number <= s->descriptors[index - 1]->number))
 		return false;
@@ -140,6 +142,22 @@ bool descriptor_spec_has_relayed(const Mosix__JobSpec *s)
 {
 	for (size_t i = 0; i < s->n_file_fds; i++)
 		if (descriptor_spec_is_relayed(s, descriptor_spec_stream_of(s, s->file_fds[i])))
+			return true;
+	return false;
+}
+
+const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream)
+{
+	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)
+		if (s->descriptors[i]->lends_file && s->descriptors[i]->source == stream)
+			return s->descriptors[i];
+	return nullptr;
+}
+
+bool descriptor_spec_has_lent(const Mosix__JobSpec *s)
+{
+	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)
+		if (s->descriptors[i]->lends_file)
 			return true;
 	return false;
 }

@@ -20,6 +20,9 @@ bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream);
 /* True if the child gets a relayed file for it (job/guest/family/relayed_files.h). */
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream);
 bool descriptor_spec_has_relayed(const Mosix__JobSpec *s);
+/* Returns the descriptor whose file the job has at home for @stream (job/guest/lent_files.h). */
+const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream);
+bool descriptor_spec_has_lent(const Mosix__JobSpec *s);
 /* True if the job has begun with a carried descriptor. mosix-init takes those from a bundle. */
 bool descriptor_spec_has_carried(const Mosix__JobSpec *s);
 /* Returns the lowest real descriptor, or -1. */

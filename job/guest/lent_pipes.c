@@ -19,6 +19,7 @@
 #include "job/guest/carried/deputy_fds.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/inspector.h"
+#include "job/guest/lent_files.h"
 
 #define FIRST_LOOK_SECONDS 0.01 /* most closes are those of a job that is about to end */
 #define LOOK_SECONDS 0.25
@@ -144,6 +145,7 @@ void lent_pipes_end(void)
 {
 	ev_timer_stop(event_loop, &pipes.timer);
 	inspector_stop(&pipes.inspector);
+	lent_files_end();
 	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
 		if (is_lent(s))
 			end_stream(s);
@@ -240,7 +242,7 @@ static bool is_inherited_output(uint32_t number)
 	return (flags & O_ACCMODE) != O_RDONLY && !(flags & O_CLOEXEC);
 }
 
-void lent_pipes_replace_output(int *fd)
+bool lent_pipes_replace_output(int *fd)
 {
 	const unsigned int stream = find_stream(*fd);
 	const Mosix__Descriptor *d = find_descriptor(stream);
@@ -248,8 +250,9 @@ void lent_pipes_replace_output(int *fd)
 
 	if (stream == LINK_CONTROL || link_is_input(stream) || (d && d->unused) ||
 	    !streams_is_idle(pipes.streams, stream) || !is_inherited_output(number))
-		return;
-	(void)lend(stream, number, fd);
+		return false;
+	return !lend(stream, number, fd) &&
+	       lent_files_replace(pipes.copy, pipes.streams, stream, fd);
 }
 
 void lent_pipes_copy_sizes(void)

@@ -24,10 +24,11 @@ void lent_pipes_note_close(void);
 /*
  * These replace *@fd, the job's end of a pipe, if they can. Call the first for all ends before
  * the second. It returns the stream, or LINK_CONTROL if *@fd stays.
- * An output stays if some of it is still under way.
+ * An output stays if some of it is still under way. The second also lends files (lent_files.h), and
+ * returns true for those.
  */
 unsigned int lent_pipes_replace_input(int *fd);
-void lent_pipes_replace_output(int *fd);
+bool lent_pipes_replace_output(int *fd);
 /* Makes each stream's pipe as large as the lent one. Call it before streams_pack(). */
 void lent_pipes_copy_sizes(void);
 /* Ends the streams, when the job has no process left. */

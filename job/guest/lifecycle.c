@@ -373,7 +373,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	if (g->copy.spec->split)
 		return start_beside_root(g, s, e);
 	for (int i = 0; i < LINK_STREAM_END; i++)
-		lent_pipes_replace_output(&child[i]);
+		(void)lent_pipes_replace_output(&child[i]);
 	if (streams_stdio(g->streams)->err_to_out &&
 	    dup3(child[LINK_OUT], child[LINK_ERR], O_CLOEXEC) < 0)
 		return err_sys(e, -errno, "cannot create a pipe for the job");

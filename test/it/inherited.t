@@ -179,11 +179,11 @@ try "or if the job had a pipe" same_output_refused --pipe-output "did not write 
 piped_output() {
 	assert_eq "$(script <<-'SH'
 		kind='stat -Lc %F /dev/stdout'
-		mosix-run -n n2 $kind >a; mosix-run --pipe-output $kind >b; mosix-run $kind >c 2>&1; cat a b c
+		mosix-run -n n2 $kind >a; mosix-run --pipe-output $kind >b; mosix-run -n n2 $kind >c 2>&1; cat a b c
 	SH
 	)" $'regular empty file\nfifo\nfifo'
 }
-try "--pipe-output and 2>&1 give the job a pipe for a file" piped_output
+try "--pipe-output, and 2>&1 away from home, give the job a pipe for a file" piped_output
 
 # The first file of each new tmpfs has the same inode number.
 namesake() {

@@ -154,6 +154,20 @@ every_file_moves() {
 }
 try "root makes no call on the paths of a job with every kind of file that moves" every_file_moves
 
+lent_file_moves() {
+	new_work "$top/nfs/alice"
+	printf '%s\n' 'exec 3>/dev/stderr; [ -f /dev/stderr ] && echo first >&3' 'echo ready; until [ -e go ]; do sleep 0.02; done; echo second >&2' |
+		lab sh -u alice n1 sh -c "cat >$work/job.sh"
+	starter=start_attached start 'sh job.sh'
+	move n2
+	move n1
+	as_alice ': >go'
+	wait_for 20 as_alice 'grep -q second err'
+	assert_eq "$(as_alice 'cat err')" $'first\nsecond'
+	traced
+}
+try "root makes none on the file that a job has for its standard error at home" lent_file_moves
+
 every_file_is_restored() {
 	new_work "$top/nfs/alice"
 	start "$top/every_file.py $kinds"

@@ -241,7 +241,7 @@ try "a job's output to a pipe, terminal or connection arrives before its next ch
 
 own_log() {
 	patient
-	gives '0 0 0' <<-'SH'
+	gives $'n1 0 0 0\nn2 0 0 0' <<-'SH'
 		program job /usr/bin/python3 <<'END'
 		import os, sys
 		short, reader = 0, os.open("log", os.O_RDONLY)
@@ -251,13 +251,15 @@ own_log() {
 		                           lambda: len(os.pread(reader, 1 << 21, 0))][n % 3]()
 		sys.exit(short)
 		END
-		mosix-run -n n2 job >log 2>&1; both=$?
-		mosix-run -n n2 job 2>log; errors=$?
-		{ mosix-run -n n2 job & wait $!; } >log 2>&1; shared=$?
-		echo $both $errors $shared
+		for node in n1 n2; do
+			mosix-run -n $node job >log 2>&1; both=$?
+			mosix-run -n $node job 2>log; errors=$?
+			{ mosix-run -n $node job & wait $!; } >log 2>&1; shared=$?
+			echo $node $both $errors $shared
+		done
 	SH
 }
-try "a job away from home finds all its output in its log" own_log
+try "a job finds all its output in its log, at home and away" own_log
 
 early_writes() { lab sh n2 mosixctl mfs --json | awk '/early_writes/ { sum += $2 } END { print sum + 0 }'; }
 early_writes_exceed() { [ "$(early_writes)" -gt "$1" ]; }

@@ -20,13 +20,10 @@ static bool is_relayed(int fd, const struct stat *st)
 	       !strcmp(name, RELAYED_PREFIX);
 }
 
-int hide_relayed(int fd, struct stat *st)
+int hide_as_pipe(int fd, ino_t number, struct stat *st)
 {
-	const ino_t number = st->st_ino;
 	int ends[2], r;
 
-	if (!is_relayed(fd, st))
-		return 0;
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -1;
 	r = dup3(ends[1], fd, O_CLOEXEC) < 0 ? -1 : (int)syscall(SYS_fstat, fd, st);
@@ -34,4 +31,9 @@ int hide_relayed(int fd, struct stat *st)
 	close(ends[1]);
 	st->st_ino = number;
 	return r;
+}
+
+int hide_relayed(int fd, struct stat *st)
+{
+	return is_relayed(fd, st) ? hide_as_pipe(fd, st->st_ino, st) : 0;
 }

@@ -373,6 +373,50 @@ bool outputs_can_catch_up(struct outputs *o)
 	return false;
 }
 
+/* ------------------------------------------------------ a file that the job has had at home */
+
+static unsigned int stream_of_call(const struct link_frame *f)
+{
+	const uint64_t stream = le_get64(f->data);
+
+	return stream < LINK_STREAM_END ? (unsigned int)stream : LINK_CONTROL;
+}
+
+bool outputs_hold_call(const struct outputs *o, const struct link_frame *f)
+{
+	const unsigned int stream = stream_of_call(f);
+
+	return outputs_is_behind(o, stream, o->flushed) && o->to[stream]->seekable;
+}
+
+static int64_t make_call(int fd, const struct link_frame *f)
+{
+	const off_t offset = (off_t)le_get64(f->data + sizeof(uint64_t));
+	int64_t r;
+
+	if (fd < 0)
+		return -EBADF;
+	if (f->arg == LINK_CALL_SEEK)
+		r = lseek(fd, offset, (int)le_get64(f->data + 2 * sizeof(uint64_t)));
+	else if (f->arg == LINK_CALL_TRUNCATE)
+		r = ftruncate(fd, offset);
+	else if (f->arg == LINK_CALL_SYNC)
+		r = fsync(fd);
+	else
+		return -ENOSYS;
+	return r < 0 ? -errno : r;
+}
+
+int outputs_answer_call(struct outputs *o, const struct link_frame *f)
+{
+	uint8_t result[sizeof(int64_t)];
+
+	le_put(result, (uint64_t)make_call(outputs_fd(o, stream_of_call(f)), f), sizeof(result));
+	if (endpoint_control_put(o->ep, LINK_RESULT, 0, result, sizeof(result)) < 0)
+		return -ENOBUFS;
+	return 0;
+}
+
 /* --------------------------------------------------- a file that the job has opened itself */
 
 void outputs_note_offset(struct outputs *o, uint64_t offset)

@@ -59,6 +59,11 @@ bool outputs_is_behind(const struct outputs *o, unsigned int stream, const uint6
 /* Returns true if some output is behind its LINK_FLUSH, and does not wait for its reader. */
 bool outputs_can_catch_up(struct outputs *o);
 
+/* True if the LINK_CALL @f of a job that is no child has to wait for the output before it. */
+bool outputs_hold_call(const struct outputs *o, const struct link_frame *f);
+/* Makes it on the file, if it is a seek, truncation or sync. Returns 0 or -ENOBUFS. */
+int outputs_answer_call(struct outputs *o, const struct link_frame *f);
+
 /* Handles LINK_OFFSET for standard output. */
 void outputs_note_offset(struct outputs *o, uint64_t offset);
 /* Leaves the file on standard output where the ended job has stopped. */

@@ -310,6 +310,19 @@ static bool add_standard(struct search *s, int fd)
 	return (fd == STDOUT_FILENO && s->found->output) || add_copied_file(s, fd);
 }
 
+/* Offers the job the files to which we would copy a stream (job/guest/lent_files.h). */
+static void mark_lent_files(struct user_descriptors *ud)
+{
+	for (size_t i = 0; i < ud->count; i++) {
+		Mosix__Descriptor *d = ud->list[i];
+		struct stat st;
+
+		if (d->kind == KIND(STREAM) && !link_is_input(d->source) && !d->has_path &&
+		    fstat((int)d->number, &st) == 0 && S_ISREG(st.st_mode))
+			d->has_lends_file = d->lends_file = true;
+	}
+}
+
 static void mark_shared_pipes(struct user_descriptors *ud)
 {
 	for (size_t i = 0; i < ud->count; i++) {
@@ -337,6 +350,8 @@ int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 		ok = classify(&s, &s.all[i]);
 	if (rules.automatic)
 		mark_shared_pipes(ud);
+	else if (rules.reopen_output)
+		mark_lent_files(ud);
 	return ok ? 0 : err_sys(e, -ENOMEM, "cannot describe the job's descriptors");
 }
 

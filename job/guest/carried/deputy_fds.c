@@ -15,9 +15,13 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/files/lent_file.h"
 #include "common/rights/file_user.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 #include "job/container/job_spec.h"
+
+#define SEEK_MS 5000
 
 static struct {
 	const struct job_copy *copy;
@@ -104,4 +108,44 @@ int deputy_fds_copy(int number)
 	    (!S_ISSOCK(got.stx_mode) && !deputy.copy->spec->automatic))
 		return -EPERM;
 	return steal_fd(&fd);
+}
+
+/*
+ * The deputy may execute a privileged program at any moment. But if it has the open file both
+ * before and after a look by the user, that is a file of the user's own process.
+ */
+int deputy_fds_copy_file(int number, struct statx *ret)
+{
+	_cleanup_fd_ int before = find_place((uint32_t)number), fd = -1, after = -1;
+
+	if (before < 0 || !lent_file_stat(before, ret) || !S_ISREG(ret->stx_mode))
+		return -EBADF;
+	fd = pidfd_getfd(deputy.pidfd, number, 0);
+	after = find_place((uint32_t)number);
+	if (fd < 0 || after < 0 ||
+	    syscall(SYS_kcmp, getpid(), deputy.pid, KCMP_FILE, fd, number) != 0 ||
+	    !lent_file_stat(fd, ret) || !S_ISREG(ret->stx_mode))
+		return -EPERM;
+	return steal_fd(&fd);
+}
+
+static int seek_end(void *number)
+{
+	const struct file_user user = job_spec_user(deputy.copy->spec);
+	int fd, r;
+
+	deputy.pidfd = pidfd_open(deputy.pid, 0);
+	fd = deputy_fds_copy_file(*(int *)number, &(struct statx){});
+	r = fd < 0 ? fd : file_user_become(&user);
+	if (r < 0)
+		return r;
+	return lseek(fd, 0, SEEK_END) < 0 ? -errno : 0;
+}
+
+/* The file's server may not answer, so a child makes the call. */
+int deputy_fds_seek_end(int number)
+{
+	if (fd_poll(deputy.pidfd, POLLIN, 0))
+		return -ESRCH;
+	return child_call("mosix-seek", seek_end, &number, SEEK_MS);
 }

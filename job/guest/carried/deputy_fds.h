@@ -26,5 +26,9 @@ void deputy_pipe_done(struct deputy_pipe *p);
 
 /* Returns a duplicate of the descriptor @number, or a negative errno. */
 int deputy_fds_copy(int number);
+/* The same if it is a regular file. @ret gets the result of lent_file_stat(). */
+int deputy_fds_copy_file(int number, struct statx *ret);
+/* Moves the offset of such a file to its end. Returns 0 or a negative errno. */
+int deputy_fds_seek_end(int number);
 
 #endif

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "job/guest/carried/travel.h"
+#include "job/guest/lent_files.h"
 #include "job/guest/move/family_steps.h"
 #include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
@@ -42,6 +43,8 @@ int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t
 		kill_orders_pack(g->kill_orders, &p);
 		pack_u8(&p, g->copy.watches_names);
 		tether_pack(g->tether, &p);
+		if (r >= 0)
+			r = lent_files_pack(&g->copy, g->streams, &p);
 	} else {
 		later_writes_pack(&p);
 	}
@@ -100,6 +103,7 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 		kill_orders_unpack(g->kill_orders, &u);
 		g->copy.watches_names = u.len && unpack_bool(&u);
 		tether_unpack(g->tether, &u);
+		lent_files_unpack(&g->copy, &u);
 	} else {
 		later_writes_unpack(&u);
 	}

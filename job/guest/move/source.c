@@ -31,6 +31,7 @@
 #include "job/guest/carried/travel.h"
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
+#include "job/guest/lent_files.h"
 #include "job/guest/lent_pipes.h"
 #include "job/guest/measure/stats.h"
 #include "job/guest/move/family_steps.h"
@@ -47,6 +48,7 @@
 #define UNLOCK_MS 200      /* for which the frozen threads wait for one that unlocks */
 /* How long a job that comes home may stay frozen for its output; see await_output(). */
 #define OUTPUT_MS 100
+#define FILE_OUTPUT_MS 3000 /* more for a file, which has no reader that could hold it up */
 #define LOCKED_OUTPUT_MS TEST_NUMBER("source/output-ms", 3000)
 #define SETTLE_MS 1000 /* for which a frozen job waits for its deputy */
 #define DOUBT_SECONDS 0.01
@@ -699,8 +701,9 @@ static void on_delivering(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 	const bool is_delivered = deliver_output(g->streams);
+	const int64_t file_ms = lent_files_await_output(&g->copy, g->streams) ? FILE_OUTPUT_MS : 0;
 
-	if (!is_delivered && clock_ms() < source.delivers_until_ms)
+	if (!is_delivered && clock_ms() < source.delivers_until_ms + file_ms)
 		return;
 	ev_timer_stop(loop, w);
 	if (!is_delivered && source.uses_locks)
@@ -880,6 +883,7 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.terminals = &source.terminals;
 	d.carried = source.found.carried.files;
 	d.carried_count = source.found.carried.count;
+	d.lent_count = lent_files_list(&d.lent);
 	source.has_begun_dump = true;
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {

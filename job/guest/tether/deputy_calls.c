@@ -6,6 +6,7 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/system/proc.h"
+#include "job/container/descriptor_spec.h"
 #include "job/watcher/likeness.h"
 
 static_assert((int)FAR_WAIT == LINK_CALL_WAIT && (int)FAR_POST == LINK_CALL_POST &&
@@ -27,6 +28,20 @@ bool deputy_call_is_known(int number)
 static unsigned int find_stream(const struct stdio *stdio, pid_t tid, uint64_t fd)
 {
 	return stdio_find_stream(stdio, proc_path(tid, "fd/%u", (uint32_t)fd).s);
+}
+
+bool deputy_call_needs_file(int number)
+{
+	return deputy_call_is_lock(number) || number == SYS_pwrite64 || number == SYS_pwritev ||
+	       number == SYS_pwritev2 || number == SYS_fallocate || number == SYS_copy_file_range;
+}
+
+int deputy_call_find_lent(const struct shared_input *input, const struct held_call *call)
+{
+	const uint64_t fd = call->args[call->number == SYS_copy_file_range ? 2 : 0];
+	const unsigned int stream = find_stream(streams_stdio(input->streams), call->tid, fd);
+
+	return descriptor_spec_find_lent(input->copy->spec, stream) ? (int)fd : -1;
 }
 
 static uint64_t find_written(const struct stdio *stdio, pid_t tid, uint64_t fds)

@@ -2,6 +2,9 @@
 /*
  * Translates the held calls that the deputy of an automatic child makes for it: those of
  * mosix-far.so, and those on a pipe that stands for a file. They need none of the job's memory.
+ *
+ * An ordinary job has such pipes for its lent files (job/guest/lent_files.h). Its deputy seeks,
+ * syncs and truncates. For a lock, or a write that only a file takes, the job comes home.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_DEPUTY_CALLS_H
 #define MOSIX_JOB_GUEST_TETHER_DEPUTY_CALLS_H
@@ -16,6 +19,10 @@ struct deputy_call {
 bool deputy_call_is_known(int number);
 /* Such a call has to fail: it would lock only the pipe. */
 bool deputy_call_is_lock(int number);
+/* True for the calls for which an ordinary job would come home, whatever their descriptor. */
+bool deputy_call_needs_file(int number);
+/* Returns the descriptor of such a @call if it stands for a lent file, and otherwise -1. */
+int deputy_call_find_lent(const struct shared_input *input, const struct held_call *call);
 /* Returns false if this @call is not for the deputy after all. */
 bool deputy_call_translate(const struct shared_input *input, const struct held_call *call,
 			   struct deputy_call *ret);

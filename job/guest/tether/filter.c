@@ -26,7 +26,10 @@
 #include "job/carried/filter_words.h"
 #include "job/container/descriptor_spec.h"
 #include "job/cpus/home_cpus.h"
+#include "job/guest/lent_files.h"
 #include "job/guest/tether/shared_input.h"
+
+#define FILE_CALLS_LENGTH 12 /* instructions before the list of descriptors */
 
 #define APPEND(to, count, part) \
 	(memcpy((to) + (count), part, sizeof(part)), (count) += ARRAY_SIZE(part))
@@ -134,11 +137,10 @@ static size_t append_descriptors(const uint32_t *fds, uint8_t n, struct sock_fil
 	return count;
 }
 
-/* Appends the calls of deputy_calls.h. Returns the new count. */
-static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
+/* Appends the calls that lock, seek, sync or truncate one of @fds. Returns the new count. */
+static size_t append_file_calls(const uint32_t *fds, uint8_t n, struct sock_filter *to,
+				size_t count)
 {
-	const uint8_t n = (uint8_t)MIN(spec->n_file_fds, STDIO_PIPES_MAX);
-	const struct sock_filter library[] = {SKIP(BPF_JEQ, FAR_CALL, 0, 1), HOLD};
 	const struct sock_filter files[] = {
 		SKIP(BPF_JEQ, SYS_fcntl, 0, 6),
 		LOAD(args[1]),
@@ -154,11 +156,41 @@ static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter
 		SKIP(BPF_JEQ, SYS_ftruncate, 0, (uint8_t)(n + 3)),
 	};
 
-	APPEND(to, count, library);
+	static_assert(ARRAY_SIZE(files) == FILE_CALLS_LENGTH);
 	if (!n)
 		return count;
 	APPEND(to, count, files);
-	return append_descriptors(spec->file_fds, n, to, count);
+	return append_descriptors(fds, n, to, count);
+}
+
+/* Appends the calls of deputy_calls.h for an automatic child. Returns the new count. */
+static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
+{
+	const struct sock_filter library[] = {SKIP(BPF_JEQ, FAR_CALL, 0, 1), HOLD};
+
+	APPEND(to, count, library);
+	return append_file_calls(spec->file_fds, (uint8_t)MIN(spec->n_file_fds, STDIO_PIPES_MAX),
+				 to, count);
+}
+
+/* The same for a job that has left its lent files at home. */
+static size_t append_lent_calls(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
+{
+	const struct lent_numbers numbers = lent_files_find_numbers(spec);
+	/* These join the list of descriptors behind the other calls. */
+	const struct sock_filter writes[] = {
+		SKIP(BPF_JEQ, SYS_pwrite64, 6 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_pwritev, 5 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_pwritev2, 4 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_fallocate, 3 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_copy_file_range, 0, 2),
+		LOAD(args[2]),
+		SKIP(BPF_JGE, 0, 1 + FILE_CALLS_LENGTH, 0),
+	};
+
+	if (numbers.count)
+		APPEND(to, count, writes);
+	return append_file_calls(numbers.list, numbers.count, to, count);
 }
 
 /* Appends the calls with which a job may wait for shared input. Returns the new count. */
@@ -309,6 +341,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, groups);
 		count = append_input(c, ret, count);
 		count = append_deputy_calls(spec, ret, count);
+	} else if (is_away) {
+		count = append_lent_calls(spec, ret, count);
 	}
 	if (holds_sockets)
 		APPEND(ret, count, sockets);

@@ -19,6 +19,7 @@
 #include "common/cleanup.h"
 #include "common/mfs/job_marks.h"
 #include "common/safe_text.h"
+#include "job/container/descriptor_spec.h"
 #include "job/guest/carried/kept_calls.h"
 #include "job/guest/carried/socket_calls.h"
 #include "job/guest/carried/trapped_calls.h"
@@ -519,6 +520,23 @@ static void judge_lock(struct tether *t, struct call *c)
 		let_go_on(t, c);
 }
 
+static void judge_file_call(struct tether *t, struct call *c)
+{
+	const int fd = deputy_call_find_lent(&t->input, &c->what);
+
+	if (fd >= 0) {
+		t->input.has_locked |= deputy_call_is_lock(c->what.number);
+		c->is_judged = true;
+		c->verdict.kind = VERDICT_PULL;
+		snprintf(c->verdict.text, sizeof(c->verdict.text),
+			 "it needs the output file behind descriptor %d", fd);
+	} else if (c->what.number == SYS_flock) {
+		judge_lock(t, c);
+	} else {
+		let_go_on(t, c);
+	}
+}
+
 bool tether_lets_go(struct tether *t, struct err *why)
 {
 	if (!socket_calls_let_go(t->sockets))
@@ -702,6 +720,8 @@ static void sort_call(struct tether *t, struct call *c)
 		judge_read(t, c);
 	else if (c->what.number == SYS_mmap && mapping_is_harmless(t->copy, &c->what))
 		let_go_on(t, c);
+	else if (deputy_call_needs_file(c->what.number) && descriptor_spec_has_lent(t->copy->spec))
+		judge_file_call(t, c);
 	else if (c->what.number == SYS_flock)
 		judge_lock(t, c);
 	else if (deputy_call_is_known(c->what.number))

@@ -34,11 +34,11 @@ MOVE_CHANCE = 0.05  # in each 20 ms
 SETTINGS = {"plain": ("", ""), "spread": (f"mosix-run --spread --on {','.join(NODES[1:])} --send far-*", ""),
             "home": ("", "mosix-run -n n1"), "away": ("", "mosix-run -n n2"), "moved": ("", "mosix-run -n n1")}
 # These kinds are known to differ, so only --kinds draws them.
-FAULTY = ["streams/*", "reread/home", "reread/moved", "inspect/*", "readers/*", "growing/home", "growing/away",
+FAULTY = ["streams/*", "inspect/away", "inspect/moved", "inspect/spread", "readers/*", "growing/home", "growing/away",
           "growing/moved", "pipe/away", "pipe/moved", "pipe/spread", "after-output/home", "after-output/away",
           "after-output/moved", "after-socket/away", "after-socket/moved", "after-socket/spread", "after-event/*",
-          "after-semaphore/*", "later-input/*", "input/*", "trap/*", "stop/*", "semaphore/*", "held/*", "alarm/spread",
-          "locked/spread"]
+          "after-semaphore/*", "later-input/*", "input/*", "trap/*", "stop/*", "semaphore/*", "held/*",
+          "alarm/spread", "locked/spread"]
 # mosix-run says this if one of our moves has displaced one of its own.
 OWN_MOVE_NOTICE = re.compile(rb"mosix-run: .* waits at home .*: a user's move has taken precedence\n")
 HANGS = "it hangs"

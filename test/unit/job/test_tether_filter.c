@@ -9,6 +9,7 @@
 
 #include "ckpt/process/far_semaphore.h"
 #include "common/array.h"
+#include "job/guest/lent_files.h"
 #include "job/guest/tether/filter.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/init/init.h"
@@ -22,6 +23,12 @@ enum { OWN_PID = 500, FIRST_PID = 1000, END_PID = 2000, FIRST_INPUT = 3, FIRST_F
 static struct sock_filter filter[BPF_MAXINSNS];
 static size_t length;
 static struct traps traps; /* if there are any, the job carries descriptors */
+static struct lent_numbers lent;
+
+struct lent_numbers lent_files_find_numbers(const Mosix__JobSpec *spec)
+{
+	return lent;
+}
 
 /* shared_input.c needs these, but not for the filter. */
 struct stdio *streams_stdio(struct streams *s)
@@ -277,12 +284,37 @@ static void test_traps(void **state)
 	traps = (struct traps){0};
 }
 
+static void test_lent_files(void **state)
+{
+	static const int calls[] = {SYS_lseek,    SYS_ftruncate, SYS_fsync,    SYS_fdatasync,
+				    SYS_pwrite64, SYS_pwritev,   SYS_pwritev2, SYS_fallocate};
+	const uint32_t last = FIRST_FILE + ARRAY_SIZE(lent.list) - 1;
+
+	for (uint32_t fd = FIRST_FILE; fd <= last; fd++)
+		lent.list[lent.count++] = fd;
+	build(AWAY | TAIL, 0);
+	for (size_t i = 0; i < ARRAY_SIZE(calls); i++) {
+		assert_true(IS_HELD(calls[i], FIRST_FILE));
+		assert_true(IS_HELD(calls[i], last));
+		assert_false(IS_HELD(calls[i], last + 1));
+	}
+	assert_true(IS_HELD(SYS_copy_file_range, 0, 0, last));
+	assert_false(IS_HELD(SYS_copy_file_range, last, 0, 0));
+	assert_true(IS_HELD(SYS_flock, last, LOCK_UN));
+	assert_false(IS_HELD(SYS_write, last));
+	assert_true(IS_HELD(SYS_connect, last));
+	build(0, 0);
+	assert_false(IS_HELD(SYS_lseek, last));
+	lent.count = 0;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_call), cmocka_unit_test(test_signals),
 		cmocka_unit_test(test_arguments),  cmocka_unit_test(test_i386),
 		cmocka_unit_test(test_longest),    cmocka_unit_test(test_traps),
+		cmocka_unit_test(test_lent_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,175 @@
+#!/bin/bash
+# Checks the output files that a job has at home, and for which it has a pipe on other nodes (job/guest/lent_files.h).
+# wide: redirections; moves, parking and checkpoints; seeks, flags and locks; /dev/stdout; epoll; a full disk
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/family.sh"
+lab_need 3
+unbalanced
+
+# gives WANTED: runs the script on standard input with "family". There "job" runs the Python code of its argument. That
+# can call kind(FD), and stop(NAME), which waits until the script has done "at NAME COMMAND...".
+gives() {
+	assert_eq "$(cat <(cat <<-'SH'
+		program job /usr/bin/python3 <<'END'
+		import fcntl, os, select, stat, sys, time
+		def kind(fd=1):
+		    return "file" if stat.S_ISREG(os.fstat(fd).st_mode) else "pipe"
+		def say(*words, fd=1):
+		    os.write(fd, (" ".join(map(str, words)) + "\n").encode())
+		def stop(name):
+		    open(name, "w").close()
+		    while not os.path.exists(name + ".done"):
+		        time.sleep(0.02)
+		exec(sys.argv[1])
+		END
+		at() { await "$1"; "${@:2}"; : >"$1.done"; }
+		move() { mosixctl migrate -q $! "$1"; }
+		refusal() { mosixctl migrate $! n2 2>&1 | grep -o "$1"; }
+	SH
+	) - | family)" "$1"
+}
+
+redirections() {
+	gives $'file\nfile\nfile\nfile\npipe\npipe' <<-'SH'
+		mosix-run -n n1 job 'say(kind())' >log 2>&1
+		mosix-run -n n1 job 'say(kind(2), fd=2)' 2>>log
+		{ mosix-run -n n1 job 'say(kind(), fd=3); say(kind(3), fd=3)' 3>&1 & wait $!; } >shared
+		mosix-run -n n1 --pipe-output job 'say(kind())' >>log 2>&1
+		mosix-run -n n1 --checkpoint-every 1h job 'say(kind())' >>log 2>&1
+		head -2 log; cat shared; tail -2 log
+	SH
+}
+try "a job at home has its output files, unless its user wants a pipe" redirections
+
+# The script writes at the same offset during each stop.
+round_trip() {
+	gives $'1 file\nscript\n2 pipe\nscript\n3 file\nscript\n4 file\nscript\n5 file\nscript' <<-SH
+		park() { mosixctl park \$! >/dev/null; move n1; }
+		step() { echo script; "\$@"; }
+		exec 3${1}log 4<log
+		${2:-}
+		{
+			mosix-run -n n1 --close-fds job 'for n in range(1, 5):
+		    say(n, kind(), fd=1 + n % 2); os.fsync(1); stop(str(n))
+		say(5, kind())' 2>&1 &
+			at 1 step move n2; at 2 step move n1; at 3 step park; at 4 step mosixctl checkpoint -q \$! saved
+			wait \$!; echo script
+		} >&3
+		grep -v ^mosix-run: <&4
+	SH
+}
+try "the job shares the offset through moves, parking and a checkpoint" round_trip '>'
+try "so it does in a deleted file that is open for reading too" round_trip '<>' 'rm log'
+
+flags() {
+	gives $'first\nTrue\n300000\nother\nTrue' <<-'SH'
+		echo first >log
+		mosix-run -n n1 job 'appends = lambda: bool(fcntl.fcntl(1, fcntl.F_GETFL) & os.O_APPEND)
+		say(appends()); os.set_blocking(1, False); stop("1")
+		say(os.write(1, bytes(300000))); stop("2"); stop("3"); say(appends())' >>log 2>&1 &
+		at 1 move n2; at 2 move n1; at 3 eval 'echo other >>log'
+		wait $!; tr -d '\0' <log
+	SH
+}
+try "the file keeps its flags, and the pipe does not get them" flags
+
+seeks() {
+	gives $'ABcdef\n7 away' <<-'SH'
+		mosix-run -n n1 job 'os.write(1, b"abc"); copy = os.dup(1); stop("1"); stop("2")
+		os.write(1, b"def\nrest"); os.ftruncate(1, 7); os.lseek(copy, 0, os.SEEK_SET)
+		os.write(1, b"AB"); os.lseek(1, 0, os.SEEK_END)
+		say(sys.stdout.tell(), os.popen("where").read().strip())' >log 2>&1 &
+		at 1 move n2; at 2 move n3; wait $!; cat log
+	SH
+}
+try "a job that has left can still seek and truncate" seeks
+
+comes_home() {
+	gives $'file\nfile' <<-SH
+		echo -n >empty
+		mosix-run -n n1 job 'say(kind()); stop("1"); $1; say(kind())' >log 2>&1 &
+		at 1 move n2; wait \$!; grep -v ^mosix-run: log
+	SH
+}
+try "it comes home to write at an offset" comes_home 'os.pwrite(1, b"f", 0)'
+try "to copy a file there" comes_home 'os.copy_file_range(os.open("empty", os.O_RDONLY), 1, 1)'
+try "and to lock its output" comes_home 'fcntl.lockf(2, fcntl.LOCK_EX)'
+
+locks() {
+	gives $'holds a lock on its output file\nlocked\nfree' <<-'SH'
+		is_free() { flock -n log echo free || echo locked; }
+		mosix-run -n n1 job 'fcntl.lockf(1, fcntl.LOCK_EX); stop("1"); fcntl.lockf(1, fcntl.LOCK_UN)
+		fcntl.flock(1, fcntl.LOCK_EX); stop("2"); stop("3"); fcntl.flock(1, fcntl.LOCK_UN); stop("4")' >log 2>&1 &
+		at 1 refusal 'holds a lock on its output file'; at 2 move n2; at 3 is_free; at 4 is_free; wait $!
+	SH
+}
+try "a job leaves only with a lock that stays on the file" locks
+
+further_opens() {
+	gives $'one\ntwo\nthree\nfour\nfive\nsix\nseven' <<-'SH'
+		mosix-run -n n1 job 'own = os.open("/dev/stderr", os.O_WRONLY); named = os.open("log", os.O_WRONLY | os.O_APPEND)
+		say("one", fd=own); stop("1"); say("two", fd=own); say("three"); stop("2")
+		say("four", fd=own); say("five"); stop("3"); say("six"); say("seven", fd=named)
+		assert kind(named) == "file"' >log 2>&1 &
+		at 1 move n2; at 2 move n1; at 3 move n2; wait $!; cat log
+	SH
+}
+try "a job moves with its log open by its name and as /dev/stderr" further_opens
+
+own_offset() {
+	gives $'would write over a part of it\nAbc' <<-'SH'
+		mosix-run -n n1 job 'own = os.open("/dev/stdout", os.O_WRONLY); say("abc"); stop("1"); os.write(own, b"A")' >log 2>&1 &
+		at 1 refusal 'would write over a part of it'; wait $!; cat log
+	SH
+}
+try "but not while an offset of its own is inside the file" own_offset
+
+two_offsets() {
+	gives 'AAAbb' <<-'SH'
+		{ mosix-run -n n1 job 'os.write(2, b"bbbb"); stop("1"); os.write(2, b"b"); os.fsync(2); os.write(1, b"AAA")' &
+			at 1 move n2; wait $!; } >log 2>log
+		cat log
+	SH
+}
+try "two streams to one file keep their offsets" two_offsets
+
+busy_shell() {
+	gives 'in order' <<-'SH'
+		mosix-run -n n1 bash -c ': >1; until [ -e 1.done ]; do echo $((++n)); echo >/dev/null; echo >other; done; echo $n >count' >log 2>&1 &
+		trips() { for node in n2 n1 n2 n1 n2 n1; do move $node; done; }
+		at 1 trips; wait $!; seq "$(cat count)" | cmp - log && echo in order
+	SH
+}
+try "a shell that keeps writing and redirecting moves to and fro" busy_shell
+
+watched() {
+	gives 'pipe 1' <<-'SH'
+		mosix-run -n n2 job 'e = select.epoll(); e.register(1, select.EPOLLOUT); stop("1"); say(kind(), len(e.poll()))' >log 2>&1 &
+		at 1 move n1; wait $!; cat log
+	SH
+}
+try "a job that watches its pipe with epoll comes home with it" watched
+
+restores() {
+	gives $'before\nafter' <<-'SH'
+		mosix-run -n n1 job 'say("before"); stop("1"); say("after")' >log 2>&1 &
+		at 1 mosixctl checkpoint -q $! saved; wait $!
+		mosix-run -n n1 --restore saved >>log 2>&1; grep -v ^mosix-run: log
+	SH
+}
+try "a restore cuts from the log what the job has written since" restores
+
+full_disk() {
+	lab sh n1 sh -c 'mkdir -p /mnt/small && mount -t tmpfs -o size=64k,mode=777 small /mnt/small'
+	on_exit 'lab sh n1 umount -l /mnt/small; lab sh n1 rmdir /mnt/small'
+	gives 'ENOSPC' <<-'SH'
+		mosix-run -n n1 job 'import errno
+		try:
+		    for _ in range(100):
+		        os.write(2, bytes(4096))
+		except OSError as e:
+		    say(errno.errorcode[e.errno])' 2>/mnt/small/log
+	SH
+}
+try "the job itself learns that the disk is full" full_disk
