@@ -97,7 +97,7 @@ void split_on_request(struct copy *root, Mosix__SplitRequest *m)
 		tied_workers_forget(family_of(root), m->pid);
 	if (j && j->move.problem && step == SPLIT_GIVE_UP)
 		note_failure(j, j->move.problem);
-	if (step == SPLIT_MOVE)
+	if (step == SPLIT_MOVE && j)
 		start_move(j);
 	else if (step == SPLIT_GIVE_UP)
 		job_kill(j, "its process stays in its family");
