@@ -74,6 +74,16 @@ flags() {
 }
 try "the file keeps its flags, and the pipe does not get them" flags
 
+direct() {
+	gives '12288' <<-'SH'
+		mosix-run -n n1 job 'import mmap
+		block = mmap.mmap(-1, 4096); fcntl.fcntl(1, fcntl.F_SETFL, os.O_DIRECT)
+		os.write(1, block); stop("1"); os.write(1, block); os.write(1, block)' >log 2>&1 &
+		at 1 move n2; wait $!; wc -c <log
+	SH
+}
+try "a job that has set O_DIRECT, as dd does, goes on writing after a move" direct
+
 seeks() {
 	gives $'ABcdef\n7 away' <<-'SH'
 		mosix-run -n n1 job 'os.write(1, b"abc"); copy = os.dup(1); stop("1"); stop("2")

@@ -236,15 +236,25 @@ static ssize_t write_line(struct ufd *to, const uint8_t *data, size_t len)
 	return n + (n == (ssize_t)len);
 }
 
+/* A job may have set O_DIRECT on the file at home, but our writes are not aligned. */
+static bool clear_direct(const struct ufd *to)
+{
+	const int flags = to->seekable ? fcntl(to->fd, F_GETFL) : -1;
+
+	return flags >= 0 && flags & O_DIRECT && fcntl(to->fd, F_SETFL, flags & ~O_DIRECT) == 0;
+}
+
 static ssize_t write_some(struct outputs *o, unsigned int stream, const uint8_t *data, size_t len)
 {
 	struct ufd *to = o->to[stream];
+	ssize_t n;
 
 	if (relayed_output_is(stream))
 		return relayed_output_collect(stream, data, len);
 	if (stream == LINK_TTY_OUT && o->opts->automatic && !o->io->term.raw)
 		return write_line(to, data, len);
-	return ufd_write(to, data, to->is_pipe ? endpoint_next_write(o->ep, stream) : len);
+	n = ufd_write(to, data, to->is_pipe ? endpoint_next_write(o->ep, stream) : len);
+	return n == -EINVAL && clear_direct(to) ? ufd_write(to, data, len) : n;
 }
 
 /*
