@@ -51,8 +51,8 @@ _/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. An upgrade keeps that file, and r
 
 # RECOVERY
 
-With *--recover*, home restores the job if the job's node reboots or stays unreachable. That happens even if the job
-has ended there without telling its home. A job that has no checkpoint yet is lost. While home is down, nobody restores the job.
+With *--recover*, home restores the job if the job's node reboots or stays unreachable. If the job has finished there
+but home has not heard of it, its last part runs again. A job that has no checkpoint yet is lost. While home is down, nobody restores the job.
 
 A recovery may have to wait, and *mosixctl explain* says why. End the wait with *mosixctl kill -KILL* before you
 restore the job by hand. Home gives up after three recoveries without a new checkpoint.

@@ -34,7 +34,7 @@ These options must come before the arguments for make. *--* marks their end.
 	Send programs only to these nodes. _NODES_ is as for *mosix-run --on*.
 
 *--local* _PATTERN_
-	Run the whole build with plain make on this node, whatever _PATTERN_ is.
+	Run the whole build with plain make on this node. _PATTERN_ is ignored.
 
 *-v*, *--verbose*
 	Report at the end how much CPU time each node has given.

@@ -21,7 +21,7 @@ mosix-run ./simulate >result                # on the best node
 mosix-run --spread make -j40                # on all nodes
 mosix-run -d --cpus 4 -m 8G ./simulate      # when there is room
 mosix-run --array 1-100 ./fit               # 100 times
-mosix-run -d -o log --checkpoint-every 1h ./simulate
+mosix-run -o log --checkpoint-every 1h --recover ./simulate
 ```
 
 # OPTIONS
@@ -75,8 +75,8 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 
 *-d*, *--detach*
 	Print the job's number and exit. The job gets no input, and you may log out. *mosixctl wait* shows how it ends.
-	Without *--output*, a job of the queue writes to mosix-_JOB_.out in the current directory. The output of any
-	other job is dropped.
+	Without *--output*, its output is dropped, unless the job is queued. A queued job writes to mosix-_JOB_.out in
+	the current directory.
 
 *-o*, *--output* _FILE_
 	With *--detach*: empty _FILE_, and write the job's standard output and standard error to
@@ -84,6 +84,10 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 
 *--checkpoint-every* _TIME_
 	Save the job at this interval, such as _10m_ or _1h30m_. See *mosix-checkpoints*(7).
+
+*--recover*
+	With *--checkpoint-every*: if the job's node dies, resume the job from its last checkpoint on another
+	node. Implies *--detach*.
 
 *--restore* _FILE_
 	Start a new job from the checkpoint _FILE_. It keeps the saved job's network, its ports, and
@@ -183,16 +187,12 @@ and free memory.
 
 ## More on checkpoints
 
-*--recover*
-	With *--checkpoint-every*: if the job's node dies, resume the job from its last checkpoint on another
-	node. Implies *--detach*.
-
 *--checkpoint-file* _FILE_
 	Name the checkpoints _FILE_.1, _FILE_.2, and so on. _FILE_ itself is a link to the newest
 	one. The default is mosix-_JOB_.ckpt in the current directory.
 
 *--keep* _N_
-	Keep the last _N_ checkpoints (default 2), and the older one that they build on.
+	Keep the last _N_ checkpoints (default 2). If they depend on an older one, keep that too.
 
 *--keep-files* _SIZE_
 	Let each checkpoint hold up to _SIZE_ of the job's files, programs and libraries (default 512M).

@@ -73,7 +73,7 @@ node that has joined the cluster after its submission.
 	*scontrol requeue* works unless the job has *--no-requeue*. A job whose node fails is not requeued.
 
 *--wait*
-	For an array, *sbatch* exits as the first task that has failed.
+	For an array, *sbatch* exits with the status of the first task that has failed.
 
 At the time limit, all processes get SIGTERM, and SIGKILL 10 seconds later. After *scancel* they have
 30 seconds, but only about 10 once the script itself has ended. To give a program all 30, let

@@ -63,7 +63,7 @@ Only the outermost pool is wide. A pool of Python or R stays small inside anothe
 runner, cargo, *make -j* or GNU *parallel*. Other nestings multiply, such as pools below *xargs -P* or *ninja*; use
 *--spread* with a number for those.
 
-*--wide* needs the system's C library and its own variables, MOSIX_WIDE\*. It does not change the pools of
+*--wide* works only in programs that use the system's C library and keep the variables MOSIX_WIDE\*. It does not change the pools of
 *python -E*, *-I* or *-S*, or of an R that has R_TESTS set.
 
 # WHICH PROCESSES LEAVE

@@ -264,7 +264,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  8,192. Each costs about 1.5 MiB and six threads.
 |  PIDs
 :  Each job has a block of PIDs. With the usual _kernel.pid_max_, it lasts for 114,000 processes and threads if
-   home has no other job, 3,000 beside 100 jobs, and 300 beside 1,000.
+   home has no other job, 3,000 beside 100 jobs, and 300 beside 1,000. A job that needs more uses the next block.
 |  Watches
 :  Each user can watch 10,000 files and directories on other nodes.
 

@@ -137,7 +137,7 @@ whose home is this node. They also filter the list of *ps*.
 	Show the job, the processes and the files that _FILE_ holds.
 
 *logs* [*-fj*] _JOB_
-	Print the output of a detached job, also for a week after its end.
+	Print the output file of a detached job, also for a week after its end.
 
 *wait* [*-jq*] _JOB_...
 	Wait for the jobs to end, even across a restart of *mosixd*. Exit with 0 if all have succeeded,
@@ -145,8 +145,8 @@ whose home is this node. They also filter the list of *ps*.
 	if a signal killed the job, 124 if it reached its time limit, 125 if it was lost or its result
 	is unknown, and 127 if there is no such job. A result stays available for a week.
 
-	*--name* also finds the jobs that have ended in that week, so use a new name for each run. With *--waiting*,
-	or without *--name*, the options choose only jobs that have not ended.
+	*--name* also finds the jobs that have ended in that week, so use a new name for each run. The other
+	options find no ended jobs, and neither does *--name* with *--waiting*.
 
 	*wait* also prints the _notices_ of a detached job, which are the warnings that *mosix-run* would have
 	printed. A job keeps its first eight and its last eight.
@@ -226,7 +226,8 @@ restart of the daemon.
 	unless it has *-W*; an interrupt ends only the wait. It exits with 1, and names the jobs, if some
 	cannot leave or would end when the node is switched off.
 
-	A drained home still takes the children of its families, and its own jobs from another drained node.
+	A drained node still takes the processes of jobs that were started there with *--spread*. It also takes its own
+	jobs back from other drained nodes.
 
 *expel* [*-jqW*] [_NODE_]
 	Move the node's guests away, and wait as *drain* does. *unblock* cancels this.

@@ -61,7 +61,7 @@ Jobs keep running in the meantime. *mosixctl nodes* shows which nodes still have
 
 _doc/manual/setup.md_ has the steps. A release with another protocol needs *mosixctl upgrade* first.
 
-You can install any other release while jobs run. When the daemon starts or reloads, it replaces *mosix-mfsd*(8),
+You can install a release with the same protocol while jobs run. When the daemon starts or reloads, it replaces *mosix-mfsd*(8),
 *mosix-mfs*(8) and *mosix-relay*(8) as soon as that harms no job. The daemon itself gets new code only from a restart,
 and the *mosix-guest*(8) of a job only from a move. *mosixctl check* names all that still run old code.
 
