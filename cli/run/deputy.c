@@ -184,8 +184,7 @@ static void on_started(struct deputy *d)
 	const struct run_opts *o = d->opts;
 	char buf[16];
 
-	descriptors_serve(&d->descriptors, o, &d->voice, d->inputs, d->outputs,
-			  news->has_descriptors);
+	descriptors_serve(&d->descriptors, o, &d->voice, d->inputs, d->outputs);
 	/* Without memory, the guest's first record fails. */
 	for (size_t i = 0; i < d->descriptors.count; i++)
 		if (user_descriptors_is_carried(d->descriptors.list[i]))

@@ -138,14 +138,6 @@ bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream)
 	       !link_is_input(stream) && descriptor_spec_is_file(s, stream);
 }
 
-bool descriptor_spec_has_relayed(const Mosix__JobSpec *s)
-{
-	for (size_t i = 0; i < s->n_file_fds; i++)
-		if (descriptor_spec_is_relayed(s, descriptor_spec_stream_of(s, s->file_fds[i])))
-			return true;
-	return false;
-}
-
 const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream)
 {
 	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)

@@ -19,7 +19,6 @@ unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd);
 bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream);
 /* True if the child gets a relayed file for it (job/guest/family/relayed_files.h). */
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream);
-bool descriptor_spec_has_relayed(const Mosix__JobSpec *s);
 /* Returns the descriptor whose file the job has at home for @stream (job/guest/lent_files.h). */
 const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream);
 bool descriptor_spec_has_lent(const Mosix__JobSpec *s);

@@ -81,9 +81,3 @@ int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32
 	*ret = f;
 	return 0;
 }
-
-bool link_frame_is_extra(const struct link_frame *f)
-{
-	return f->stream >= LINK_EXTRA || f->kind >= LINK_OFFSET ||
-	       (f->kind == LINK_HELLO && f->len > 8 * LINK_EXTRA);
-}

@@ -208,7 +208,5 @@ void link_frame_pack(uint64_t job, uint32_t gen, const struct link_frame *f,
  */
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,
 		      struct link_frame *ret);
-/* True if a node without NodeInfo.descriptors would take the frame for a protocol error. */
-bool link_frame_is_extra(const struct link_frame *f);
 
 #endif

@@ -97,8 +97,7 @@ static void add_streams(const struct user_descriptors *ud, struct inputs *inputs
 }
 
 void descriptors_serve(struct user_descriptors *ud, const struct run_opts *o,
-		       const struct voice *voice, struct inputs *inputs, struct outputs *outputs,
-		       bool taken)
+		       const struct voice *voice, struct inputs *inputs, struct outputs *outputs)
 {
 	if (o->restore)
 		avoid_holes(ud);
@@ -108,15 +107,9 @@ void descriptors_serve(struct user_descriptors *ud, const struct run_opts *o,
 		say_lost(ud, voice,
 			 o->checkpoint_every ? "which a checkpoint cannot hold"
 					     : "which cannot leave this node");
-	if (taken)
-		add_streams(ud, inputs, outputs);
-	if (o->automatic && (!o->automatic->split || o->automatic->split->exact_streams))
+	add_streams(ud, inputs, outputs);
+	if (o->automatic)
 		outputs_relay_files(outputs);
-	if (!taken) {
-		user_descriptors_lose(ud);
-		say_lost(ud, voice, "which mosixd has not passed on");
-		return;
-	}
 	user_descriptors_let_go(ud);
 	if (ud->first_real && !o->home && !o->spread && (o->verbose || isatty(STDERR_FILENO)))
 		voice_say(voice,

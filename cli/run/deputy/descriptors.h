@@ -17,9 +17,8 @@ int descriptors_find(struct user_descriptors *ud, const struct run_opts *o,
 		     const struct user_io *io, struct nodes *nodes, struct err *e);
 /* Returns them to the user, because the job has to wait. Returns 0 or a negative errno. */
 int descriptors_put_off(struct user_descriptors *ud);
-/* Begins to serve them once the job runs. @taken is JobStartResult.descriptors. */
+/* Begins to serve them once the job runs. */
 void descriptors_serve(struct user_descriptors *ud, const struct run_opts *o,
-		       const struct voice *voice, struct inputs *inputs, struct outputs *outputs,
-		       bool taken);
+		       const struct voice *voice, struct inputs *inputs, struct outputs *outputs);
 
 #endif

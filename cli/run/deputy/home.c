@@ -83,7 +83,6 @@ static void on_started(struct home *h, Mosix__JobStartResult *m)
 	news->start_status = m->error;
 	news->start_signal = m->signal;
 	news->never_ran = m->never_ran;
-	news->has_descriptors = m->descriptors;
 	news->node = m->node;
 	take_text(news, &m->text);
 }

@@ -23,7 +23,6 @@ struct job_news {
 	uint32_t start_status; /* exit status if the job could not be started, else 0 */
 	uint32_t start_signal; /* has ended the waiting job; 0 = none */
 	bool never_ran;        /* the start has failed before the program could begin */
-	bool has_descriptors;  /* JobStartResult.descriptors */
 	uint32_t node;         /* where the job runs */
 	char *text;            /* of JobStartResult, later of JobEnded; or NULL */
 

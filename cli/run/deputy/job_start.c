@@ -290,7 +290,6 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 	p->start.parent_pid = (uint32_t)getppid();
 	p->start.has_own_ipc = p->start.own_ipc = o->own_ipc;
 	p->start.has_untethered = p->start.untethered = o->no_tether;
-	p->start.has_carries = p->start.carries = true;
 	/* mosixd needs no proposal for such a job, which may wait for long. */
 	if (!o->queue || !o->detach)
 		p->start.n_pids = pid_ranges_propose(p->pids);

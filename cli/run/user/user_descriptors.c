@@ -440,10 +440,3 @@ void user_descriptors_let_go(const struct user_descriptors *ud)
 		if (ud->list[i]->kind != KIND(STREAM) && !user_descriptors_is_carried(ud->list[i]))
 			ufd_release((int)ud->list[i]->number);
 }
-
-void user_descriptors_lose(struct user_descriptors *ud)
-{
-	for (size_t i = 0; i < ud->count; i++)
-		if (ud->list[i]->number > 2)
-			lose(ud, (int)ud->list[i]->number);
-}

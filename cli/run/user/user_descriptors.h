@@ -57,7 +57,5 @@ int user_descriptors_bundle(const struct user_descriptors *ud);
 bool user_descriptors_is_carried(const Mosix__Descriptor *d);
 /* Closes those that the job has got and that we do not relay, so that the job's close() counts. */
 void user_descriptors_let_go(const struct user_descriptors *ud);
-/* Counts all descriptors above 2 as lost. */
-void user_descriptors_lose(struct user_descriptors *ud);
 
 #endif

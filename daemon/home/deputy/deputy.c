@@ -152,7 +152,6 @@ void job_send_start_result(struct job *j, uint32_t status, const char *text)
 	m.node = j->copy.node;
 	m.has_signal = status && WIFSIGNALED(j->end.status);
 	m.signal = WTERMSIG(j->end.status);
-	m.has_descriptors = m.descriptors = j->spec->n_descriptors > 0;
 	m.has_never_ran = true;
 	m.never_ran = j->end.never_ran != MAY_HAVE_RUN;
 	if (j->start.lacked_memory)

@@ -491,7 +491,7 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->parent_pid = m->parent_pid;
 	s->has_tethered = s->has_user_placed = true;
 	s->tethered = !m->untethered;
-	s->has_carries = s->carries = m->carries && s->tethered && TEST_NUMBER("job/carries", 1);
+	s->has_carries = s->carries = s->tethered && TEST_NUMBER("job/carries", 1);
 	s->has_home_numbers = true;
 	s->home_numbers = s->tethered && TEST_NUMBER("job/home-numbers", 1);
 	if (s->queue && (s->queue->gpus || s->queue->nodes > 1))
