@@ -12,6 +12,7 @@ enum pull_cause {
 	PULL_SHARED_PIPE, /* it waits for a pipe that others read too */
 	PULL_MAPPED_FILE, /* it writes a file that another program maps */
 	PULL_TO_SPREAD,   /* home's own pull, for which no call waits */
+	PULL_CARRIED,     /* its carried descriptors need home, or would be faster there */
 };
 
 /* Ends the text of a pull if the job cannot go on where it is. */

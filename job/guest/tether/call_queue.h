@@ -16,7 +16,7 @@
 struct call {
 	int listener;
 	uint64_t id;     /* the kernel's */
-	uint64_t serial; /* ours, for the judge */
+	uint64_t serial; /* ours, for the judge and for home; never 0 */
 	struct held_call what;
 	uint64_t address; /* behind its instruction */
 	struct call *prev, *next;

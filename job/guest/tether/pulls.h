@@ -5,7 +5,7 @@
 #define MOSIX_JOB_GUEST_TETHER_PULLS_H
 
 #include "job/guest/carried/carried.h"
-#include "job/guest/tether/judge.h"
+#include "job/guest/tether/call_queue.h"
 
 /* The owner sets the first three fields, and leaves the others zeroed. */
 struct pulls {
@@ -22,12 +22,13 @@ struct pulls {
 };
 
 void pulls_ask(const struct pulls *p, const char *why);
-void pulls_ask_for(const struct pulls *p, struct verdict *v);
-/* Asks for a held call, unless it has just done so at *@asked_at. */
-void pulls_ask_for_call(const struct pulls *p, struct verdict *v, ev_tstamp *asked_at);
+/* @call is the serial of the held call that waits for the answer, or 0. */
+void pulls_ask_for(const struct pulls *p, struct verdict *v, uint64_t call);
+/* Asks for a held call, unless it has just done so. */
+void pulls_ask_for_call(const struct pulls *p, struct call *c);
 /* Likewise for carried_find_wish(). */
 void pulls_ask_for_wish(struct pulls *p);
-/* Takes a pull that home has declined. Its text, which home sends back, names the request. */
+/* Takes a request that home has declined, and so sent back. */
 void pulls_note_declined(struct pulls *p, const Mosix__Pull *m);
 /* True once this process has asked. */
 bool pulls_were_asked(void);

@@ -140,11 +140,6 @@ static void decline(struct tether *t, struct call *c)
 
 /* ------------------------------------------------------------------------------- judging */
 
-static void pull_with(const struct tether *t, struct verdict *v)
-{
-	pulls_ask_for(&t->pulls, v);
-}
-
 static bool awaits_in_vain(const struct tether *t, const struct awaited_input *a)
 {
 	for (size_t i = 0; copy_filter_has_traps(&t->filter) && i < MIN(a->count, AWAITED_MAX); i++)
@@ -216,7 +211,7 @@ static void fetch_sampled(struct tether *t, const struct awaited_input *a)
 					     : FETCHED_NOTHING;
 
 	if (fetched == FETCHED_NEEDS_HOME)
-		pull_with(t, &SHARED_PIPE);
+		pulls_ask_for(&t->pulls, &SHARED_PIPE, 0);
 	else if (awaits_in_vain(t, a))
 		tether_pull(t, SHARED_DESCRIPTOR);
 	t->search.repeat =
@@ -319,7 +314,7 @@ static void pull_for_numbers(struct tether *t, int error)
 		 "a process that cannot get home's file numbers (%s) calls stat()",
 		 stat_call_explain(error));
 	if (!job_copy_is_at_home(t->copy))
-		pull_with(t, &v);
+		pulls_ask_for(&t->pulls, &v, 0);
 	else if (!t->has_waited_for_numbers)
 		daemon_tell_user(t->daemon,
 				 "a process waits in stat() until it can get the device and inode "
@@ -397,15 +392,12 @@ void tether_pull(const struct tether *t, const char *why)
 
 void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 {
-	struct call *c, *next;
+	struct call *c = call_queue_find(&t->queue, m->call);
 
-	if (!m->text)
-		return;
 	pulls_note_declined(&t->pulls, m);
 	t->input.stays |= m->cause == PULL_SHARED_PIPE;
-	DL_FOREACH_SAFE (t->queue.calls, c, next)
-		if (c->verdict.kind == VERDICT_PULL && !strcmp(c->verdict.text, m->text))
-			decline(t, c);
+	if (c && c->verdict.kind == VERDICT_PULL)
+		decline(t, c);
 	advance(t);
 }
 
@@ -575,7 +567,7 @@ static void advance_kept(struct tether *t, struct call *c)
 	if (state == KEPT_CALL_DONE)
 		(void)call_queue_answer(&t->queue, c, result, 0);
 	else if (state == KEPT_CALL_UNMADE)
-		pulls_ask_for_call(&t->pulls, &c->verdict, &c->asked_at);
+		pulls_ask_for_call(&t->pulls, c);
 }
 
 static void advance_sockets(struct tether *t)
@@ -617,7 +609,7 @@ static void advance(struct tether *t)
 			 c->verdict.kind == VERDICT_CALL)
 			start_errand(t, c);
 		else if (c->verdict.kind == VERDICT_PULL)
-			pulls_ask_for_call(&t->pulls, &c->verdict, &c->asked_at);
+			pulls_ask_for_call(&t->pulls, c);
 	}
 	if (!t->queue.calls && !errand_is_active(t->errand) && !carried_find_wish(t->carried))
 		ev_timer_stop(event_loop, &t->tick);
