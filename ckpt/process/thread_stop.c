@@ -22,9 +22,39 @@
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
 
+static int request(enum __ptrace_request kind, pid_t tid, long data)
+{
+	return ptrace(kind, tid, NULL, data) < 0 ? -errno : 0;
+}
+
 int thread_seize(pid_t tid, long options)
 {
-	return ptrace(PTRACE_SEIZE, tid, NULL, options) < 0 ? -errno : 0;
+	return request(PTRACE_SEIZE, tid, options);
+}
+
+int thread_ask_to_stop(pid_t tid)
+{
+	return request(PTRACE_INTERRUPT, tid, 0);
+}
+
+int thread_set_options(pid_t tid, long options)
+{
+	return request(PTRACE_SETOPTIONS, tid, options);
+}
+
+int thread_resume(pid_t tid, int signal)
+{
+	return request(PTRACE_CONT, tid, signal);
+}
+
+int thread_resume_to_call(pid_t tid)
+{
+	return request(PTRACE_SYSCALL, tid, 0);
+}
+
+int thread_detach(pid_t tid, int signal)
+{
+	return request(PTRACE_DETACH, tid, signal);
 }
 
 /*
@@ -68,11 +98,10 @@ int thread_interrupt(pid_t tid, int signal)
 {
 	int stop;
 
-	for (long sig = signal;; sig = stop) {
+	for (int sig = signal;; sig = stop) {
 		/* Any stop cancels a pending interrupt, so ask again before the thread continues.
 		 */
-		if (ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0 ||
-		    (sig && ptrace(PTRACE_CONT, tid, NULL, sig) < 0))
+		if (thread_ask_to_stop(tid) < 0 || (sig && thread_resume(tid, sig) < 0))
 			return -errno;
 		stop = thread_wait(tid);
 		if (stop < 0)
@@ -98,13 +127,13 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 		return r;
 	r = thread_interrupt(tid, 0);
 	if (r < 0)
-		ptrace(PTRACE_DETACH, tid, NULL, NULL);
+		thread_detach(tid, 0);
 	return r;
 }
 
 int thread_release(const struct thread_stop *t)
 {
-	return ptrace(PTRACE_DETACH, t->tid, NULL, NULL) < 0 && errno != ESRCH ? -errno : 0;
+	return thread_detach(t->tid, 0) < 0 && errno != ESRCH ? -errno : 0;
 }
 
 void thread_run_to_exec(pid_t pid)
@@ -117,11 +146,11 @@ void thread_run_to_exec(pid_t pid)
 		const int event = status >> 16;
 
 		if (event == PTRACE_EVENT_EXEC) {
-			ptrace(PTRACE_DETACH, pid, NULL, NULL);
+			thread_detach(pid, 0);
 			return;
 		}
 		/* Without an event, a signal has arrived for the child. */
-		ptrace(PTRACE_CONT, pid, NULL, event ? 0L : (long)WSTOPSIG(status));
+		thread_resume(pid, event ? 0 : WSTOPSIG(status));
 	}
 }
 
@@ -155,7 +184,7 @@ static int hold_thread(void *threads, pid_t pid, pid_t tid)
 {
 	const int r = thread_stops_add(threads, tid);
 
-	if (r == 0 && ptrace(PTRACE_SETOPTIONS, tid, NULL, PTRACE_O_EXITKILL) < 0 && errno != ESRCH)
+	if (r == 0 && thread_set_options(tid, PTRACE_O_EXITKILL) < 0 && errno != ESRCH)
 		return -errno;
 	return r;
 }

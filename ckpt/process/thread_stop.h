@@ -28,6 +28,12 @@ struct thread_stop {
 int thread_stop(struct thread_stop *t, pid_t tid);
 /* Only begins to trace it, with the ptrace(2) @options. Returns 0 or a negative errno. */
 int thread_seize(pid_t tid, long options);
+/* These return at once, with 0 or a negative errno. A thread that goes on takes @signal, or none. */
+int thread_ask_to_stop(pid_t tid);
+int thread_set_options(pid_t tid, long options);
+int thread_resume(pid_t tid, int signal);
+int thread_resume_to_call(pid_t tid);
+int thread_detach(pid_t tid, int signal);
 /*
  * Waits for the next stop of a traced thread. Returns its signal, with any ptrace event in the next
  * eight bits, or -ESRCH if the thread has died.

@@ -20,6 +20,7 @@
 #include <linux/openat2.h>
 
 #include "ckpt/process/family_helpers.h"
+#include "ckpt/process/thread_stop.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
@@ -74,13 +75,13 @@ static uint64_t status_number(pid_t pid, const char *label)
  */
 static bool try_seize(pid_t pid)
 {
-	long r;
+	int r;
 
 	if (sigsetjmp(seize_timeout, true))
 		return status_number(pid, "\nTracerPid:") == (uint64_t)getpid();
 	is_seizing = true;
 	ualarm(SEIZE_USEC, 0);
-	r = ptrace(PTRACE_SEIZE, pid, 0, PTRACE_O_TRACEEXEC);
+	r = thread_seize(pid, PTRACE_O_TRACEEXEC);
 	is_seizing = false;
 	ualarm(0, 0);
 	return r == 0;
@@ -124,7 +125,7 @@ static void on_overdue(struct ev_loop *loop, ev_timer *w, int revents)
 		return;
 	number = number_after(call, "", 10);
 	if (number != SYS_execve && number != SYS_execveat)
-		(void)ptrace(PTRACE_INTERRUPT, t->pid, 0, 0);
+		(void)thread_ask_to_stop(t->pid);
 }
 
 static bool identify(int dir, const char *path, struct statx *ret)
@@ -193,7 +194,7 @@ static void on_stop(struct ev_loop *loop, ev_child *w, int revents)
 		s->fn(s->arg, t->pid, exe.stx_ino != t->opened.stx_ino, t->was_deputy);
 	/* Any other stop follows a failed execve(). One without an event holds a signal back. */
 	if (WIFSTOPPED(w->rstatus))
-		(void)ptrace(PTRACE_DETACH, t->pid, 0, event ? 0 : WSTOPSIG(w->rstatus));
+		(void)thread_detach(t->pid, event ? 0 : WSTOPSIG(w->rstatus));
 	ev_timer_stop(loop, &t->failed);
 	DL_DELETE(s->tracees, t);
 	free(t);

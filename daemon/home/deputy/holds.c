@@ -13,10 +13,10 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
-#include <sys/ptrace.h>
 #include <sys/wait.h>
 #include <uthash.h>
 
+#include "ckpt/process/thread_stop.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -67,8 +67,7 @@ static void await_zombie(struct hold *h)
 		if (waitid(P_PID, (id_t)h->tid, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) < 0)
 			return;
 		if (info.si_code == CLD_TRAPPED) {
-			(void)ptrace(PTRACE_CONT, h->tid, 0L,
-				     info.si_status >> 8 ? 0L : (long)info.si_status);
+			(void)thread_resume(h->tid, info.si_status >> 8 ? 0 : info.si_status);
 		} else if (info.si_pid) {
 			h->is_zombie = true;
 			return;
@@ -80,7 +79,7 @@ static void await_zombie(struct hold *h)
 static void *trace(void *arg)
 {
 	struct hold *h = arg;
-	const bool is_traced = ptrace(PTRACE_SEIZE, h->tid, 0L, 0L) == 0;
+	const bool is_traced = thread_seize(h->tid, 0) == 0;
 
 	(void)tgkill(h->pid, h->tid, DEPUTY_END_THREAD_SIGNAL);
 	if (is_traced)

@@ -194,7 +194,7 @@ static int halt_thread(void *halt, pid_t pid, pid_t tid)
 	if (!is_idle(tid) || thread_seize(tid, 0) < 0)
 		return -EBUSY;
 	h->caller->outcome->is_spent = true;
-	if (ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) < 0)
+	if (thread_ask_to_stop(tid) < 0)
 		return -errno;
 	for (int i = 0; !is_idle(tid); i++)
 		if (i == HALT_TICKS || nanosleep(&tick, NULL) < 0)

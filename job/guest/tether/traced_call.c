@@ -64,9 +64,9 @@ void traced_call_restart(const struct traced_call *c)
  */
 static void release(struct traced_call *c, int stop)
 {
-	const long signal = stop > 0 && stop < NSIG ? stop : 0;
+	const int signal = stop > 0 && stop < NSIG ? stop : 0;
 
-	c->is_spent |= stop < 0 || ptrace(PTRACE_DETACH, c->shims.pid, NULL, signal) < 0;
+	c->is_spent |= stop < 0 || thread_detach(c->shims.pid, signal) < 0;
 }
 
 void traced_call_release(struct traced_call *c)
@@ -116,7 +116,7 @@ int traced_call_stop(struct traced_call *c, pid_t init)
 
 	if (thread_seize(tid, PTRACE_O_TRACESYSGOOD) < 0)
 		return is_traced_briefly(c, init) ? -EAGAIN : -EPERM;
-	is_in_call = ptrace(PTRACE_INTERRUPT, tid, NULL, NULL) == 0 &&
+	is_in_call = thread_ask_to_stop(tid) == 0 &&
 		     traced_call_end_wait(c, -TETHER_RESTART, 0);
 	/* Otherwise it may wait in its next call, which only the guest could end. */
 	stop = is_in_call ? thread_wait_within(tid, STOP_SECONDS) : -ESRCH;
@@ -130,7 +130,7 @@ int traced_call_stop(struct traced_call *c, pid_t init)
 static bool enter_call(struct traced_call *c, struct user_regs_struct *ret)
 {
 	const pid_t tid = c->shims.pid;
-	const int stop = ptrace(PTRACE_SYSCALL, tid, NULL, NULL) < 0
+	const int stop = thread_resume_to_call(tid) < 0
 				 ? -ESRCH
 				 : thread_wait_within(tid, STOP_SECONDS);
 
@@ -192,16 +192,16 @@ long traced_call_mmap(struct traced_call *c, uint64_t address, size_t size, int 
 	again.rip -= SYSCALL_INSN_LEN;
 	if (!add_way_back(c, &regs))
 		options |= PTRACE_O_EXITKILL;
-	if (ptrace(PTRACE_SETOPTIONS, tid, NULL, options | PTRACE_O_SUSPEND_SECCOMP) < 0)
-		(void)ptrace(PTRACE_SETOPTIONS, tid, NULL, options);
+	if (thread_set_options(tid, options | PTRACE_O_SUSPEND_SECCOMP) < 0)
+		(void)thread_set_options(tid, options);
 	if (thread_set_regs(tid, &regs) < 0 || FAIL_POINT("tether/before-mmap") < 0 ||
-	    ptrace(PTRACE_SYSCALL, tid, NULL, NULL) < 0 || thread_wait(tid) < 0 ||
+	    thread_resume_to_call(tid) < 0 || thread_wait(tid) < 0 ||
 	    FAIL_POINT("tether/after-mmap") < 0 || thread_get_regs(tid, &regs) < 0 ||
 	    thread_set_regs(tid, &again) < 0) {
 		release(c, -ESRCH); /* it has been killed */
 		return -EAGAIN;
 	}
-	(void)ptrace(PTRACE_SETOPTIONS, tid, NULL, NULL);
+	(void)thread_set_options(tid, 0);
 	return (long)regs.rax == -EAGAIN ? -ENOMEM : (long)regs.rax;
 }
 
