@@ -144,7 +144,7 @@ Remove it if the restore has failed and you expect the old home back.
 
 If you use *--new-home* a second time, it kills all earlier copies of the job. Check first that none has got further.
 
-Another node cannot open a checkpoint from before a change of the cluster key, or from before MOSIX 0.4.0.
+Another node may lack the checkpoint's key, for example if the cluster key has changed since.
 Root must then give it the old home's _/var/lib/mosix/checkpoint.key_ from a backup.
 Choose a node that has no checkpoints or parked jobs of its own, because those need its present key.
 
