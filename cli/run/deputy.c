@@ -397,7 +397,7 @@ static void process_pending(struct deputy *d)
 	if (!home_news(d->home)->has_ended)
 		terminal_update(d->terminal);
 	do {
-		if (endpoint_control_is_unsent(d->ep) && !home_news(d->home)->has_ended)
+		if (endpoint_has_new_event(d->ep) && !home_news(d->home)->has_ended)
 			check(d, inputs_read_waiting(d->inputs));
 		home_exchange(d->home);
 		inputs_settle(d->inputs);

@@ -219,7 +219,7 @@ static bool has_interrupt_key(int terminal, const uint8_t *keys, size_t len)
 	       m.c_cc[VINTR] != _POSIX_VDISABLE && memchr(keys, m.c_cc[VINTR], len);
 }
 
-static void give_input(struct streams *s, unsigned int stream)
+static void write_input(struct streams *s, unsigned int stream)
 {
 	struct input *in = &s->inputs[stream];
 	const bool is_pipe = stream != LINK_TTY_IN;
@@ -244,9 +244,17 @@ static void give_input(struct streams *s, unsigned int stream)
 		else
 			close_input(s, stream);
 	}
-	if (!endpoint_is_at_end(s->ep, stream))
+}
+
+static void give_input(struct streams *s, unsigned int stream)
+{
+	write_input(s, stream);
+	if (s->input_skip[stream] || !endpoint_is_at_end(s->ep, stream))
 		return;
-	if (is_pipe && fd >= 0) {
+	for (unsigned int i = stream + 1; i < endpoint_stream_end(s->ep); i++)
+		if (is_input_pipe(s, i))
+			write_input(s, i);
+	if (stream != LINK_TTY_IN && input_fd(s, stream) >= 0) {
 		watch_io(&s->pipe_io[stream], -1, 0);
 		(void)stdio_end_input(&s->stdio, stream);
 	}
@@ -317,6 +325,13 @@ static void take_pipe(struct streams *s, unsigned int stream)
 	}
 }
 
+static void take_pipes(struct streams *s)
+{
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (is_output_pipe(s, i) && stdio_unread(&s->stdio, i))
+			take_pipe(s, i);
+}
+
 /*
  * Reads the terminal's output once, if there is room. Returns false if there was nothing to read.
  */
@@ -346,10 +361,13 @@ static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 
 	if (!job_copy_is_running(s->copy))
 		return;
-	if (!link_is_input(stream))
+	if (!link_is_input(stream)) {
 		take_pipe(s, stream);
-	else if (revents & EV_READ && fd_poll(w->fd, POLLOUT, 0) & POLLERR)
+		if (s->stdio.pipes[stream] < 0)
+			take_pipes(s);
+	} else if (revents & EV_READ && fd_poll(w->fd, POLLOUT, 0) & POLLERR) {
 		close_input(s, stream);
+	}
 }
 
 static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
@@ -408,9 +426,7 @@ void streams_take_tty(struct streams *s)
 void streams_take_output(struct streams *s)
 {
 	take_all_of_tty(s);
-	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
-		if (is_output_pipe(s, i) && stdio_unread(&s->stdio, i))
-			take_pipe(s, i);
+	take_pipes(s);
 }
 
 void streams_mark_output(const struct streams *s, struct output_mark *ret)

@@ -135,7 +135,10 @@ int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, siz
 
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream)
 {
-	sender_of(ep, stream)->eof = true;
+	struct sender *o = sender_of(ep, stream);
+
+	ep->marks_are_due |= !o->eof;
+	o->eof = true;
 }
 
 bool endpoint_is_broken(const struct endpoint *ep, unsigned int stream)
@@ -286,6 +289,7 @@ int endpoint_control_put(struct endpoint *ep, enum link_kind kind, uint16_t arg,
 			return 0;
 		}
 	}
+	ep->marks_are_due = true;
 	return control_append(&ep->out, kind, arg, data, len);
 }
 
@@ -318,9 +322,19 @@ bool endpoint_control_is_finished(const struct endpoint *ep)
 	return ep->out.done == ep->out.last;
 }
 
-bool endpoint_control_is_unsent(const struct endpoint *ep)
+uint64_t endpoint_control_put_total(const struct endpoint *ep)
 {
-	return ep->control_sent < ep->out.last;
+	return ep->out.last;
+}
+
+uint64_t endpoint_control_done_total(const struct endpoint *ep)
+{
+	return ep->out.done;
+}
+
+bool endpoint_has_new_event(const struct endpoint *ep)
+{
+	return ep->marks_are_due;
 }
 
 /* ------------------------------------------------------------------------------ receiving */
@@ -449,6 +463,7 @@ static int receive_hello(struct endpoint *ep, const struct link_frame *f)
 	if (ep->control_sent < ep->out.done)
 		ep->control_sent = ep->out.done;
 	ep->control_ack_due = ep->in.done > 0;
+	ep->marks_are_due = true;
 	if (ep->synced && f->arg != HELLO_ANSWER) {
 		ep->hello_due = true;
 		ep->hello_arg = HELLO_ANSWER;
@@ -581,7 +596,7 @@ static bool has_news(const struct endpoint *ep)
 		if (o->sent < o->base + o->queue.len || (o->eof && !o->eof_sent && !o->eof_acked))
 			return true;
 	}
-	return endpoint_control_is_unsent(ep);
+	return ep->control_sent < ep->out.last;
 }
 
 static bool next_from_receiver(struct endpoint *ep, uint8_t stream, struct link_frame *ret)
@@ -643,35 +658,45 @@ static bool next_from_sender(struct endpoint *ep, uint8_t stream, struct link_fr
 		o->answer_due = false;
 		return true;
 	}
-	if (o->broken)
+	if (o->broken || !len)
 		return false;
-	if (len) {
-		*ret = (struct link_frame){.kind = LINK_DATA, .stream = stream, .seq = o->sent};
-		ret->data = fifo_data(&o->queue) + (o->sent - o->base);
-		ret->len = (uint32_t)len;
-		o->sent += ret->len;
-		return true;
-	}
-	if (o->eof && !o->eof_sent && !o->eof_acked && o->sent == end) {
-		*ret = (struct link_frame){.kind = LINK_EOF, .stream = stream, .seq = end};
-		o->eof_sent = true;
-		return true;
+	*ret = (struct link_frame){.kind = LINK_DATA, .stream = stream, .seq = o->sent};
+	ret->data = fifo_data(&o->queue) + (o->sent - o->base);
+	ret->len = (uint32_t)len;
+	o->sent += ret->len;
+	return true;
+}
+
+/*
+ * Gives the data that were put before the latest event. Keys are the exception: they must meet the
+ * modes and the foreground that the user has seen.
+ */
+static bool next_marked(struct endpoint *ep, struct link_frame *ret)
+{
+	for (uint8_t s = 0; ep->marks_are_due && s < ep->stream_end; s++)
+		ep->streams[s].out.mark = ep->streams[s].out.base + ep->streams[s].out.queue.len;
+	ep->marks_are_due = false;
+	for (uint8_t s = 0; s < ep->stream_end; s++) {
+		const struct sender *o = &ep->streams[s].out;
+
+		if (is_sender(ep, s) && s != LINK_TTY_IN && o->sent < o->mark &&
+		    next_from_sender(ep, s, ret))
+			return true;
 	}
 	return false;
 }
 
-/* Keys are the exception: they must meet the modes and the foreground that the user has seen. */
-static bool next_ahead_of_control(struct endpoint *ep, struct link_frame *ret)
+static bool next_eof(struct endpoint *ep, struct link_frame *ret)
 {
-	for (uint8_t s = 0; ep->control_marked != ep->out.last && s < ep->stream_end; s++)
-		ep->streams[s].out.mark = ep->streams[s].out.base + ep->streams[s].out.queue.len;
-	ep->control_marked = ep->out.last;
 	for (uint8_t s = 0; s < ep->stream_end; s++) {
-		const struct sender *o = &ep->streams[s].out;
+		struct sender *o = &ep->streams[s].out;
 
-		if (is_sender(ep, s) && s != LINK_TTY_IN && (o->sent < o->mark || o->eof) &&
-		    next_from_sender(ep, s, ret))
-			return true;
+		if (!o->eof || o->eof_sent || o->eof_acked || o->broken ||
+		    o->sent < o->base + o->queue.len)
+			continue;
+		*ret = (struct link_frame){.kind = LINK_EOF, .stream = s, .seq = o->sent};
+		o->eof_sent = true;
+		return true;
 	}
 	return false;
 }
@@ -695,9 +720,10 @@ bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 		ep->control_ack_due = false;
 		return true;
 	}
-	if (endpoint_control_is_unsent(ep)) {
-		if (!next_ahead_of_control(ep, ret))
-			next_control(ep, ret);
+	if (next_marked(ep, ret) || next_eof(ep, ret))
+		return true;
+	if (ep->control_sent < ep->out.last) {
+		next_control(ep, ret);
 		return true;
 	}
 	/* Serve the streams round-robin, so that a busy one cannot starve the others. */

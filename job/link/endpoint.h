@@ -162,8 +162,11 @@ bool endpoint_control_next(const struct endpoint *ep, struct link_frame *ret);
 void endpoint_control_done(struct endpoint *ep);
 /* True if the peer has acted on all control messages that were put. */
 bool endpoint_control_is_finished(const struct endpoint *ep);
-/* True if a control message is unsent. Data that is put now still goes ahead of a new one. */
-bool endpoint_control_is_unsent(const struct endpoint *ep);
+/* These count the control messages that were put, and those on which the peer has acted. */
+uint64_t endpoint_control_put_total(const struct endpoint *ep);
+uint64_t endpoint_control_done_total(const struct endpoint *ep);
+/* True if data that is put now still goes ahead of a new control message or end of file. */
+bool endpoint_has_new_event(const struct endpoint *ep);
 
 /* endpoint_pack.c: moves and checkpoints */
 

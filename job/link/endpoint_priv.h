@@ -11,7 +11,7 @@ struct sender {
 	struct fifo queue; /* unacknowledged bytes; the first has the offset @base */
 	uint64_t base;
 	uint64_t sent;  /* next offset to send on this path: base … base + queue.len */
-	uint64_t mark;  /* the bytes before this offset go ahead of the unsent control messages */
+	uint64_t mark;  /* the bytes before this offset go ahead of the unsent events */
 	bool eof;       /* no more data will be put */
 	bool eof_sent;  /* on this path */
 	bool eof_acked; /* the receiver has delivered the EOF */
@@ -57,7 +57,7 @@ struct endpoint {
 	struct control_queue out, in;
 	uint64_t control_sent;     /* on this path */
 	uint64_t control_sent_max; /* highest number sent on any path; sent messages are final */
-	uint64_t control_marked;   /* the last one for which the senders' marks were set */
+	bool marks_are_due;        /* an event has been put since the senders' marks were set */
 	bool control_ack_due;
 	bool path_up, synced, hello_due;
 	uint16_t hello_arg;                 /* arg of the HELLO that is due */

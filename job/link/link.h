@@ -69,9 +69,9 @@
  * - ORPHANS: the main process ended with the wait(2) status arg, and other processes run on.
  * - DESCENDANT: the process with the u32 PID in the body has left together with the main one.
  *
- * Order: a control message follows what was written to the streams before it, as far as pipes and
- * windows have room. The sender takes what waits in its pipes, and sends that first; the receiver
- * passes it on before it obeys. Keys are the exception.
+ * Order: control messages and ends of file are *events*. An event follows what was written to all
+ * streams before it, as far as pipes and windows have room. The sender takes what waits in its
+ * pipes, and sends that first; the receiver passes it on before it acts. Keys are the exception.
  *
  * A frame whose stream has the bit LINK_LANE belongs to the lane (job/link/lane.h).
  *

@@ -191,6 +191,7 @@ bool outputs_close_ended(struct outputs *o)
 	for (unsigned int s = 0; s < endpoint_stream_end(o->ep); s++) {
 		if (!o->to[s] || !endpoint_is_at_end(o->ep, s))
 			continue;
+		outputs_flush(o);
 		/* NFS reports a full quota only when a descriptor is closed. */
 		if (o->to[s]->seekable && close(dup(o->to[s]->fd)) < 0 && errno != EBADF)
 			note_error(o, s, -errno);

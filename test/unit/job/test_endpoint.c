@@ -427,6 +427,23 @@ static void test_control_follows_data(void **state)
 	assert_int_equal(f.stream, LINK_TTY_IN);
 }
 
+static void test_end_follows_other_streams(void **state)
+{
+	static const uint8_t data[2 * LINK_DATA_MAX];
+	struct pair *p = *state;
+	struct link_frame f;
+	size_t before = 0;
+
+	endpoint_put_eof(p->guest, LINK_OUT);
+	assert_true(endpoint_has_new_event(p->guest));
+	assert_int_equal(endpoint_put(p->guest, LINK_ERR, data, sizeof(data)), 0);
+	while (endpoint_next_to_send(p->guest, &f) && f.kind == LINK_DATA)
+		before += f.len;
+	assert_int_equal(f.kind, LINK_EOF);
+	assert_int_equal(before, sizeof(data));
+	assert_false(endpoint_has_new_event(p->guest));
+}
+
 static void test_window_size_is_the_latest(void **state)
 {
 	struct pair *p = *state;
@@ -567,6 +584,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_window_size_is_the_latest, pair_setup,
 						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_control_follows_data, pair_setup,
+						pair_teardown),
+		cmocka_unit_test_setup_teardown(test_end_follows_other_streams, pair_setup,
 						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_one_sided_new_path, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_refuses_invalid_frames, pair_setup,
