@@ -105,6 +105,7 @@ static bool settle(struct output_barrier *b)
 		streams_take_tty(b->streams);
 	}
 	return streams_is_flushed(b->streams) && !bytes_before(b, LINK_TTY_OUT, UINT64_MAX) &&
+	       !bytes_before(b, LINK_CONTROL, UINT64_MAX) &&
 	       (!lane_epoch(streams_lane(b->streams)) || carried_is_fenced(b->carried));
 }
 

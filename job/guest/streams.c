@@ -63,6 +63,7 @@ struct streams {
 	uint64_t file_results;
 	unsigned int result_count;
 
+	uint64_t last_post; /* the number of that control message */
 	bool has_signalled; /* since the last result, which must not overtake that signal */
 	bool must_tell;     /* the deputy must get all control messages before the job's end */
 
@@ -435,16 +436,18 @@ void streams_mark_output(const struct streams *s, struct output_mark *ret)
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
 		if (is_output_pipe(s, i))
 			ret->offsets[i] = endpoint_put_total(s->ep, i) + stdio_unread(&s->stdio, i);
+	ret->offsets[LINK_CONTROL] = s->last_post;
 	/* A terminal does not tell how much it holds, but it is less than a window. */
 	ret->offsets[LINK_TTY_OUT] = endpoint_put_total(s->ep, LINK_TTY_OUT) + LINK_WINDOW;
 }
 
 uint64_t streams_bytes_before(const struct streams *s, const struct output_mark *mark)
 {
-	uint64_t bytes = 0;
+	const uint64_t post = MIN(mark->offsets[LINK_CONTROL], s->last_post);
+	uint64_t bytes = post - MIN(post, endpoint_control_done_total(s->ep));
 
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
-		if (!mark->offsets[i] || endpoint_is_broken(s->ep, i) ||
+		if (i == LINK_CONTROL || !mark->offsets[i] || endpoint_is_broken(s->ep, i) ||
 		    (endpoint_is_flushed(s->ep, i) && !stdio_unread(&s->stdio, i)))
 			continue;
 		bytes += mark->offsets[i] - MIN(mark->offsets[i], endpoint_taken(s->ep, i));
@@ -612,7 +615,10 @@ int streams_call(struct streams *s, enum link_call call, const uint64_t args[LIN
 {
 	const int r = send_call(s, call, args);
 
-	return call == LINK_CALL_POST ? r : expect_result(s, r, false);
+	if (call != LINK_CALL_POST)
+		return expect_result(s, r, false);
+	s->last_post = endpoint_control_put_total(s->ep);
+	return r;
 }
 
 int streams_call_for_file(struct streams *s, enum link_call call,
@@ -921,6 +927,7 @@ int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 	streams_note_settled(s, 0);
 	if (from_checkpoint)
 		endpoint_restart(s->ep, s->input_skip);
+	s->last_post = endpoint_control_put_total(s->ep);
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
 		if (is_input_pipe(s, i))
 			note_unread(s, i);

@@ -17,7 +17,7 @@
 
 struct streams;
 
-/* A place in all of the job's output: an offset for each stream. */
+/* A place in all of the job's output: an offset for each stream. Posts count as LINK_CONTROL's. */
 struct output_mark {
 	uint64_t offsets[LINK_STREAM_END];
 };
