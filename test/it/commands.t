@@ -149,6 +149,15 @@ kills_own_name() { # OPTIONS
 try "kill --name ends its own job last" kills_own_name -h
 try "... also away from home" kills_own_name '-n n2'
 
+kills_own_array() {
+	local other
+	other=$(on_n1 mosix-run -d -o /dev/null sleep 1000)
+	on_n1 mosix-run --array 1-1 -o task%a sh -c 'strace -E ASAN_OPTIONS=detect_leaks=0 -qo /dev/null \
+		-e inject=sendmsg,sendto:delay_exit=200000 mosixctl kill -KILL "$MOSIX_ARRAY" "$0"; sleep 1000' "$other"
+	assert_status 137 on_n1 timeout 60 mosixctl wait "$other"
+}
+try "kill ends the array of its own task last" kills_own_array
+
 lost_attached_job() {
 	local job
 	on_n1 mosix-run -n n2 -J lost sleep 1000 &

@@ -124,6 +124,16 @@ static void find_own_roots(struct job_choice *c, const Mosix__Reply *ps)
 				c->own[k] = job_tree_root(ps->jobs[i]);
 }
 
+/* Without the list, the command still knows its own job. */
+static void ask_for_own_roots(struct job_choice *c, struct ctl *ctl)
+{
+	_cleanup_(msg_freep) Mosix__Reply *ps = NULL;
+	const Mosix__Request q = job_choice_request(ctl);
+
+	if (ctl_ask_jobs(ctl, &q, &ps) == 0)
+		find_own_roots(c, ps);
+}
+
 static int find_matches(struct job_choice *c, struct ctl *ctl)
 {
 	_cleanup_(msg_freep) Mosix__Reply *nodes = NULL, *ps = NULL;
@@ -168,6 +178,8 @@ int job_choice_init(struct job_choice *c, struct ctl *ctl, const char *name)
 		return ctl_usage("%s needs a job or process number", name);
 	for (int i = 0; i < ctl->argc && !r; i++)
 		r = ctl_parse_job(ctl->argv[i], &q);
+	if (!r && c->own[0] && ctl->argc > 1)
+		ask_for_own_roots(c, ctl);
 	c->arguments = ctl->argv;
 	c->count = (size_t)ctl->argc;
 	return r;
