@@ -29,7 +29,7 @@ OpenMP and BLAS start a thread for each CPU of home, and can be very slow on a n
 *OMP_NUM_THREADS* if you run several such programs at once.
 
 The commands of MOSIX work inside a family, except those that change a node. Jobs that they start are children too,
-unless they are detached.
+unless they are detached. Such a job counts the CPUs of its own node.
 
 # POOL SIZES
 

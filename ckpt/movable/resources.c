@@ -76,7 +76,8 @@ static const struct {
 		"{process} has a {detail} namespace of its own: containers inside a job cannot "
 		"move."},
 	[RESOURCE_PERSONALITY] = {ALWAYS(REFUSES),
-		"{process} runs under linux32 or setarch: start it without that command."},
+		"{process} runs under linux32 or setarch, or is an old 32-bit program: start it "
+		"without that command, or with mosix-run -h."},
 	/* After a restore on another node, its next call brings the job home. */
 	[RESOURCE_32BIT] = {FOR(REFUSES, 0, 0, REFUSES),
 		"{process} is a 32-bit program, which would see other device and inode numbers "

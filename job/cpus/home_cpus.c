@@ -302,29 +302,40 @@ static int clone_tree(const char *path)
 }
 
 /* Marks the mounts of @tree as shared, so that a move ignores them. */
-static bool attach(int tree, const char *path)
+static bool attach_at(int tree, int point, uint64_t flags)
 {
-	struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY, .propagation = MS_SHARED};
-	_cleanup_fd_ int point = open_point(path);
+	struct mount_attr attr = {.attr_set = flags, .propagation = MS_SHARED};
 
-	if (tree < 0 || point < 0)
-		return false;
-	/* Linux would allow a sandbox only a read-only /proc. */
-	if (!strcmp(basename(path), ".proc"))
-		attr.attr_set = 0;
-	return mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) == 0 &&
+	return tree >= 0 && point >= 0 &&
+	       mount_setattr(tree, "", AT_EMPTY_PATH | AT_RECURSIVE, &attr, sizeof(attr)) == 0 &&
 	       move_mount(tree, "", point, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) ==
 		       0;
 }
 
-/* Linux lets a sandbox mount /proc or /sys only while the job has an uncovered one somewhere. */
-static bool mount_files(int files)
+static bool attach(int tree, const char *path)
+{
+	_cleanup_fd_ int point = open_point(path);
+
+	return attach_at(tree, point, MOUNT_ATTR_RDONLY);
+}
+
+/* Returns a mount point that the job cannot reach, or -1. */
+static int make_hidden_point(const char *path)
+{
+	return mkdir(path, 0555) < 0 ? -1 : open(path, O_PATH | O_CLOEXEC);
+}
+
+/*
+ * Linux lets a sandbox mount /proc or /sys only while the job has an uncovered one somewhere, and
+ * a writable /proc only if that one is writable. The node's later covers do not reach these two.
+ */
+static bool mount_files(int files, int proc_point, int sys_point)
 {
 	_cleanup_fd_ int proc = clone_tree("/proc"), sys = clone_tree("/sys");
 	_cleanup_fd_ int cpuinfo = -1, times = -1;
 
-	if (!attach(files, CPU_DIR) || !attach(proc, CPU_DIR "/.proc") ||
-	    !attach(sys, CPU_DIR "/.sys"))
+	if (!attach(files, CPU_DIR) || !attach_at(proc, proc_point, 0) ||
+	    !attach_at(sys, sys_point, MOUNT_ATTR_RDONLY))
 		return false;
 	cpuinfo = clone_tree(CPU_DIR "/.cpuinfo");
 	times = clone_tree(CPU_DIR "/.stat");
@@ -341,6 +352,7 @@ static int cover_in_child(void *arg)
 	const struct cover *c = arg;
 	const struct file_user user = job_spec_user(c->spec);
 	_cleanup_fd_ int ns = proc_open(c->init, "ns/mnt"), fs = fsopen("tmpfs", 0), files = -1;
+	_cleanup_fd_ int proc_point = -1, sys_point = -1;
 	const struct cpus *own = read_own();
 	struct cpus home;
 	int r;
@@ -352,8 +364,9 @@ static int cover_in_child(void *arg)
 	files = fsmount(fs, 0, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
 	unpack_cpus(c->spec->home_cpus, own, &home);
 	umask(0222);
-	if (files < 0 || fchdir(files) < 0 || chmod(".", 0555) < 0 || mkdir(".proc", 0555) < 0 ||
-	    mkdir(".sys", 0555) < 0)
+	if (files < 0 || fchdir(files) < 0 || chmod(".", 0555) < 0 || mkdir(".hidden", 0500) < 0 ||
+	    (proc_point = make_hidden_point(".hidden/proc")) < 0 ||
+	    (sys_point = make_hidden_point(".hidden/sys")) < 0)
 		return -errno;
 	if (!write_sys(&home, own) || !write_cpuinfo(&home) ||
 	    !write_stat(&home, c->spec->home_cpus->boot_time))
@@ -363,7 +376,7 @@ static int cover_in_child(void *arg)
 	r = file_user_become(&user);
 	if (r < 0)
 		return r;
-	return mount_files(files) ? 0 : -errno;
+	return mount_files(files, proc_point, sys_point) ? 0 : -errno;
 }
 
 int home_cpus_cover_files(const Mosix__JobSpec *spec, pid_t init, struct err *e)

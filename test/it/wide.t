@@ -235,7 +235,8 @@ files_of_home() {
 		getconf _NPROCESSORS_ONLN; getconf _NPROCESSORS_CONF; grep -c ^processor /proc/cpuinfo; grep -c '^cpu[0-9]' /proc/stat
 		lscpu -p | grep -vc '^#'; where
 		FAR
-		program far <<<'counts; LIBMOUNT_FORCE_MOUNT2=always unshare -rpfn --mount-proc mount -rt sysfs sys /sys && echo sandbox'
+		program far <<<'counts; LIBMOUNT_FORCE_MOUNT2=always unshare -rpfn --mount-proc mount -rt sysfs sys /sys && echo sandbox
+			find /sys/devices/system/cpu -name version -o -name class 2>/dev/null | cat'
 		mosix-run --spread --on n3 --send far bash -c 'far; exit'
 		cat >forks.py <<'PY'
 		import os
