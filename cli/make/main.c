@@ -5,9 +5,11 @@
  */
 #include <argp.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/base/daemon_client.h"
@@ -95,6 +97,15 @@ static int run_plain(const struct run_opts *o, const char *why)
 	return RUN_EXIT_CANNOT_RUN;
 }
 
+/* make lets its output files append, but gets pipes from us. */
+static void let_append(int fd)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+		(void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_APPEND);
+}
+
 static int run_spread(const struct run_opts *o)
 {
 	struct deputy *d = deputy_new(o);
@@ -102,6 +113,8 @@ static int run_spread(const struct run_opts *o)
 	bool never_ran;
 	struct err e;
 
+	let_append(STDOUT_FILENO);
+	let_append(STDERR_FILENO);
 	if (!d)
 		return run_plain(o, "out of memory");
 	end.exit_status = deputy_start(d, &e);

@@ -130,6 +130,14 @@ background() {
 }
 try "a recipe's background process outlives the recipe and make, and nobody waits for it" background
 
+appends_to_log() {
+	lab push n1 - /home/alice/log.mk <<-'MK'
+		all: ; @echo first; until grep -q first make.log; do sleep 0.05; done; echo FAILED >>make.log; echo the last line
+	MK
+	assert_eq "$(on_n1 sh -c 'mosix-make -f log.mk >make.log; xargs <make.log')" "first FAILED the last line"
+}
+try "make's output does not overwrite what a recipe appends to the same file" appends_to_log
+
 output_lost() {
 	lab push n1 - /home/alice/lost.mk <<-'MK'
 		all: ; @(until [ -e over ]; do sleep 0.05; done) >/dev/null 2>&1 & echo result
