@@ -114,6 +114,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
    all nodes. After a restore, it continues where it was saved.
 |  Reads the boot ID, or the start time of a process
 :  It gets its node's boot ID, and the time of the last move or restore.
+|  Counts its CPUs
+:  It gets those of its present node, so count them only once. *mosix-spread*(7) has other rules.
 |  Holds a deleted file
 :  It gets a copy, with another inode number and the job's user as owner.
 |  Holds an ended TCP connection, or a unix socket whose name was removed
