@@ -81,8 +81,8 @@ static bool make_modules(struct deputy *d)
 	d->inputs = inputs_new(o, v, &d->io, d->ep);
 	d->outputs = outputs_new(o, v, &d->io, &d->descriptors, d->ep);
 	d->terminal = terminal_new(v, &d->io, d->ep, d->connection, d->parking, o->automatic);
-	d->job_control = job_control_new((struct job_control_parts){
-		o, d->ep, d->connection, d->home, d->outputs, d->terminal});
+	d->job_control = job_control_new(
+		(struct job_control_parts){d->ep, d->connection, d->home, d->outputs, d->terminal});
 	d->signals = signals_new((struct signals_parts){o, d->ep, d->connection, d->parking,
 							d->home, d->terminal, d->job_control});
 	if (o->automatic || o->leaves_orphans)
@@ -552,8 +552,6 @@ struct deputy_end deputy_run(struct deputy *d)
 	mallopt(M_MMAP_THRESHOLD, HEAP_KEPT_BYTES);
 	mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_BYTES);
 	d->own_error = signals_take(d->signals);
-	if (!d->own_error && term_exists(&d->io.term))
-		term_restore_on_crash(&d->io.term);
 	/* The caller of a restored job is not the one that it remembers. */
 	if (!d->opts->restore)
 		follow_parent(d);

@@ -282,9 +282,8 @@ def fifo():
 
 @check("signals are passed on")
 def signals():
-    for name in "HUP", "INT", "TERM", "USR1", "USR2", "ALRM", "WINCH", "RTMIN+3":
-        if name == "WINCH":
-            continue
+    for name in "HUP", "INT", "TERM", "USR1", "USR2", "ALRM", "WINCH", "RTMIN+3", "SEGV", "BUS", "ILL", "FPE", \
+            "SYS", "TRAP", "TTIN", "TTOU":
         # Not bash, which can hang if a trapped SIGINT comes while it waits for a child.
         p = start("sh", "-c", "trap 'echo got; exit 3' %s; echo ready; while :; do sleep 0.05; done"
                   % name, stdout=subprocess.PIPE)
@@ -292,6 +291,27 @@ def signals():
         number = signal.SIGRTMIN + 3 if name == "RTMIN+3" else getattr(signal, "SIG" + name)
         p.send_signal(number)
         equal((p.stdout.read(), ended(p)), (b"got\n", 3), name)
+
+
+@check("SIGCHLD is passed on too")
+def child_signal():
+    p = start("perl", "-e", "$SIG{CHLD} = sub { exit 3 }; $| = 1; print qq(ready\\n); select undef, undef, undef, 0.05 while 1",
+              stdout=subprocess.PIPE)
+    equal(p.stdout.readline(), b"ready\n", "line")
+    p.send_signal(signal.SIGCHLD)
+    equal(ended(p), 3, "status")
+
+
+@check("SIGTTIN and SIGTTOU stop job and deputy")
+def terminal_stops():
+    for sig in signal.SIGTTIN, signal.SIGTTOU:
+        p = start("sh", "-c", "echo ready; read x; echo $x", stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        equal(p.stdout.readline(), b"ready\n", "line")
+        p.send_signal(sig)
+        wait_for(lambda: state(p.pid) == "T", "mosix-run stopped")
+        equal(os.WSTOPSIG(os.waitpid(p.pid, os.WUNTRACED)[1]), sig, "signal")
+        p.send_signal(signal.SIGCONT)
+        equal(p.communicate(b"on\n", 10 * PATIENCE)[0], b"on\n", "output")
 
 
 @check("a signal that kills the job gives its status")
@@ -758,7 +778,7 @@ def hangup():
     wait_for(lambda: not running(mark), "the job is gone")
 
 
-@check("the terminal's modes are restored when mosix-run crashes")
+@check("the terminal's modes are restored after a SIGSEGV for mosix-run")
 def crash():
     with Terminal() as t:
         before = t.modes()

@@ -21,6 +21,7 @@ struct job_control {
 	int64_t stop_deadline_ms; /* to stop ourselves without LINK_STOPPED; 0 = none */
 	int64_t stale_stop_ms;    /* until then, LINK_STOPPED belongs to a stop that is over */
 	int64_t stale_sigstop_ms; /* the same for a stop by SIGSTOP */
+	int forwarded_stop;       /* SIGTTIN or SIGTTOU, if the job has got it from us */
 	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
 	bool cont_under_way;      /* after a SIGSTOP: the job has not been continued yet */
 	bool cont_again;          /* repeat LINK_CONT once the job has all keys: ^Z may be one */
@@ -43,10 +44,16 @@ void job_control_free(struct job_control *j)
 
 static void continue_job(struct job_control *j)
 {
+	j->forwarded_stop = 0;
 	terminal_tell_ground(j->parts.terminal);
 	endpoint_control_put(j->parts.ep, LINK_CONT, 0, NULL, 0);
 	j->cont_again = !endpoint_is_flushed(j->parts.ep, LINK_TTY_IN);
 	terminal_tell_size(j->parts.terminal);
+}
+
+static bool is_terminal_stop(int sig)
+{
+	return sig == SIGTTIN || sig == SIGTTOU;
 }
 
 static bool is_pending(int sig)
@@ -86,7 +93,7 @@ void job_control_stop(struct job_control *j, int sig, bool group)
 	j->stopped_self = is_pending(SIGCONT);
 	if (j->stopped_self)
 		return;
-	if (sig == SIGTTIN || sig == SIGTTOU)
+	if (is_terminal_stop(sig))
 		terminal_note_no_job_control(j->parts.terminal);
 	continue_job(j);
 }
@@ -96,10 +103,13 @@ void job_control_note_kill(struct job_control *j)
 	j->is_killed = true;
 }
 
-void job_control_expect_stop(struct job_control *j)
+void job_control_note_signal(struct job_control *j, int sig, bool is_ignored)
 {
-	j->stop_deadline_ms =
-		clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
+	if (is_terminal_stop(sig))
+		j->forwarded_stop = sig;
+	if (sig == SIGTSTP && !is_ignored)
+		j->stop_deadline_ms =
+			clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
 }
 
 void job_control_on_stopped(struct job_control *j, int sig)
@@ -113,15 +123,15 @@ void job_control_on_stopped(struct job_control *j, int sig)
 		return;
 	}
 	/* Without a terminal, a process has sent it. */
-	if (j->parts.opts->automatic && !terminal_exists(terminal)) {
-		ours |= sig != SIGTSTP;
-	} else if ((sig == SIGTTIN || sig == SIGTTOU) && !terminal_is_background(terminal)) {
+	if (is_terminal_stop(sig) && (sig == j->forwarded_stop || !terminal_exists(terminal))) {
+		ours = true;
+	} else if (is_terminal_stop(sig) && !terminal_is_background(terminal)) {
 		/* We are in the foreground by now, so the job may use its terminal. */
 		terminal_tell_foreground(terminal);
 		continue_job(j);
 		return;
 	}
-	if (sig != SIGTSTP && sig != SIGTTIN && sig != SIGTTOU)
+	if (sig != SIGTSTP && !is_terminal_stop(sig))
 		sig = SIGSTOP;
 	job_control_stop(j, sig, sig != SIGSTOP && !ours);
 }

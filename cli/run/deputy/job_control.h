@@ -13,7 +13,6 @@
 #include "cli/run/deputy/terminal.h"
 
 struct job_control_parts {
-	const struct run_opts *opts;
 	struct endpoint *ep;
 	const struct connection *connection;
 	struct home *home;
@@ -26,8 +25,11 @@ struct job_control;
 struct job_control *job_control_new(struct job_control_parts parts);
 void job_control_free(struct job_control *j);
 
-/* Call it after a SIGTSTP went to the job. The deputy will stop soon, even without its report. */
-void job_control_expect_stop(struct job_control *j);
+/*
+ * Call it after a signal went to the job. After a SIGTSTP that the caller has not ignored, the
+ * deputy will stop soon, even without the job's report.
+ */
+void job_control_note_signal(struct job_control *j, int sig, bool is_ignored);
 /* Handles LINK_STOPPED. Returns when the deputy runs again. */
 void job_control_on_stopped(struct job_control *j, int sig);
 /* Handles a SIGCONT. */

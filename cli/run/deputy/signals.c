@@ -11,7 +11,6 @@
 #include "cli/run/deputy/job_start.h"
 #include "cli/run/user/group_witness.h"
 #include "cli/run/user/signal_bit.h"
-#include "common/array.h"
 #include "common/clock.h"
 #include "common/fd.h"
 #include "job/init/init.h"
@@ -56,36 +55,15 @@ void signals_free(struct signals *s)
 }
 
 /*
- * Returns the signals to forward. Leaves out stops by the terminal, which the kernel handles. The
- * job starts by ignoring what the caller ignores (nohup, "&" in a script), but may install a
- * handler, so it gets those signals too.
- *
- * A crash ends the deputy although its signal is blocked, but without the handler that restores the
- * terminal. So only the deputy of an automatic child forwards those signals. It forwards all that
- * a process sends, because its relatives know nothing of it.
+ * We take all signals. The job starts by ignoring what the caller ignores (nohup, "&" in a script),
+ * but may install a handler. A real crash ends us although its signal is blocked.
  */
-static void forwarded_signals(const struct signals *s, sigset_t *ret)
+void signals_hold(void)
 {
-	static const int crashes[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGSYS, SIGTRAP};
+	sigset_t all;
 
-	sigfillset(ret);
-	if (!s->parts.opts->automatic || terminal_exists(s->parts.terminal)) {
-		sigdelset(ret, SIGTTIN);
-		sigdelset(ret, SIGTTOU);
-	}
-	if (s->parts.opts->automatic)
-		return;
-	sigdelset(ret, SIGCHLD);
-	for (size_t i = 0; i < ARRAY_SIZE(crashes); i++)
-		sigdelset(ret, crashes[i]);
-}
-
-void signals_hold(const struct signals *s)
-{
-	sigset_t set;
-
-	forwarded_signals(s, &set);
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, NULL);
 }
 
 void signals_release(const struct signals *s)
@@ -114,7 +92,7 @@ int signals_take(struct signals *s)
 {
 	sigset_t set;
 
-	forwarded_signals(s, &set);
+	sigfillset(&set);
 	s->ignored = job_start_ignored_signals();
 	/* We block SIGPIPE too, because SIG_IGN would discard one that is pending. */
 	if (sigprocmask(SIG_BLOCK, &set, NULL) < 0)
@@ -254,8 +232,7 @@ static void on_signal(struct signals *s, const struct signalfd_siginfo *info)
 	else if (!typed || !terminal_send_as_key(s->parts.terminal, sig))
 		forward_signal(s, sig, group);
 	parking_note_signal(s->parts.parking, sig);
-	if (sig == SIGTSTP && !ignored)
-		job_control_expect_stop(s->parts.job_control);
+	job_control_note_signal(s->parts.job_control, sig, ignored);
 }
 
 static bool may_be_killed(const struct signals *s)

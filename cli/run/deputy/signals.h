@@ -30,7 +30,7 @@ struct signals *signals_new(struct signals_parts parts);
 void signals_free(struct signals *s);
 
 /* Holds signals back during the start: the program runs before the deputy learns of that. */
-void signals_hold(const struct signals *s);
+void signals_hold(void);
 /* Gives them their usual effect on the deputy: at once, or when one has waited for a second. */
 void signals_release(const struct signals *s);
 void signals_release_late(struct signals *s);

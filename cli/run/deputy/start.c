@@ -105,7 +105,7 @@ static int request_job(const struct start_parts *p, bool *is_unknown, struct err
 	    descriptors_find(p->descriptors, &opts, p->io, p->nodes, e) < 0)
 		return RUN_EXIT_FAILED;
 	if (!opts.detach)
-		signals_hold(p->signals);
+		signals_hold();
 	/* The first request of a queued job only makes it wait, and the input may change meanwhile.
 	 */
 	if (!opts.restore && (!opts.queue || opts.waiting_job))

@@ -8,9 +8,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "common/fd.h"
@@ -52,6 +54,7 @@ void ufd_init(struct ufd *ret, int fd, bool write)
 	} else if (S_ISCHR(st.st_mode) && isatty(fd)) {
 		/* Reopen only terminals: opening another device may have side effects. */
 		open_own(&u);
+		u.is_terminal = true;
 	}
 	*ret = u;
 }
@@ -101,21 +104,50 @@ static ssize_t transfer(struct ufd *u, void *buf, size_t len)
 	return u->write ? write(u->io_fd, buf, len) : read(u->io_fd, buf, len);
 }
 
-static ssize_t result_or_errno(ssize_t n)
+/* Returns the signal with which the terminal would stop us for a transfer now, or 0. */
+static int find_stop(const struct ufd *u)
 {
-	if (n >= 0)
-		return n;
-	return errno == EINTR ? -EAGAIN : -errno;
+	const pid_t foreground = u->is_terminal ? tcgetpgrp(u->io_fd) : 0;
+	struct termios m;
+
+	if (foreground <= 0 || foreground == getpgrp())
+		return 0;
+	if (!u->write)
+		return SIGTTIN;
+	return tcgetattr(u->io_fd, &m) == 0 && m.c_lflag & TOSTOP ? SIGTTOU : 0;
+}
+
+/* The deputy blocks all signals, which would exempt it from job control. */
+static ssize_t transfer_or_stop(struct ufd *u, void *buf, size_t len)
+{
+	const int stop = find_stop(u);
+	sigset_t one, before;
+	ssize_t n;
+
+	if (stop) {
+		sigemptyset(&one);
+		sigaddset(&one, stop);
+		sigprocmask(SIG_UNBLOCK, &one, &before);
+	}
+	n = transfer(u, buf, len);
+	if (n < 0)
+		n = -errno;
+	if (stop)
+		sigprocmask(SIG_SETMASK, &before, NULL);
+	/* A shell has put us in the background between the two calls. */
+	if (n == -EIO && !stop && find_stop(u))
+		return -EAGAIN;
+	return n == -EINTR ? -EAGAIN : n;
 }
 
 ssize_t ufd_read(struct ufd *u, void *buf, size_t len)
 {
-	return result_or_errno(transfer(u, buf, len));
+	return transfer_or_stop(u, buf, len);
 }
 
 ssize_t ufd_write(struct ufd *u, const void *buf, size_t len)
 {
-	return result_or_errno(transfer(u, (void *)buf, len));
+	return transfer_or_stop(u, (void *)buf, len);
 }
 
 void ufd_give_back(const struct ufd *u, off_t got, off_t used)

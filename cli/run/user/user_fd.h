@@ -23,6 +23,7 @@ struct ufd {
 	enum ufd_way way;
 	bool write;
 	bool is_pipe;
+	bool is_terminal;
 	bool seekable;      /* a regular file */
 	off_t start_offset; /* file offset at ufd_init() */
 };

@@ -7,11 +7,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-
-static const struct term *crash_term; /* or NULL */
 
 void term_init(struct term *t)
 {
@@ -61,16 +58,17 @@ void term_done(struct term *t)
 {
 	term_set_cooked(t);
 	t->fd = fd_close(t->fd);
-	if (crash_term == t)
-		crash_term = NULL;
 }
 
 struct ufd term_ufd(const struct term *t, bool write)
 {
 	if (!term_exists(t))
 		return UFD_NULL;
-	return (struct ufd){
-		.fd = -1, .io_fd = t->fd, .way = t->shared ? UFD_SMALL : UFD_OWN, .write = write};
+	return (struct ufd){.fd = -1,
+			    .io_fd = t->fd,
+			    .way = t->shared ? UFD_SMALL : UFD_OWN,
+			    .write = write,
+			    .is_terminal = true};
 }
 
 bool term_is_foreground(const struct term *t)
@@ -181,22 +179,4 @@ bool term_push_keys(const struct term *t, const uint8_t *keys, size_t len)
 		done++;
 	set_modes(t->fd, &saved);
 	return done == len;
-}
-
-static void on_crash(int sig)
-{
-	if (crash_term && crash_term->raw && term_is_foreground(crash_term))
-		tcsetattr(crash_term->fd, TCSANOW, &crash_term->saved);
-	/* SA_RESETHAND has restored the default action, so this kills. */
-	raise(sig);
-}
-
-void term_restore_on_crash(const struct term *t)
-{
-	static const int fatal[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT, SIGSYS, SIGTRAP};
-	struct sigaction sa = {.sa_handler = on_crash, .sa_flags = (int)SA_RESETHAND};
-
-	crash_term = t;
-	for (size_t i = 0; i < ARRAY_SIZE(fatal); i++)
-		sigaction(fatal[i], &sa, NULL);
 }

@@ -61,7 +61,4 @@ void term_set_cooked(struct term *t);
  */
 bool term_push_keys(const struct term *t, const uint8_t *keys, size_t len);
 
-/* Makes crash signals (SIGSEGV, …) restore the user's modes before they kill the process. */
-void term_restore_on_crash(const struct term *t);
-
 #endif
