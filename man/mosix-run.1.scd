@@ -373,8 +373,12 @@ $(cat pidfile)* works at home. This does not hold for a detached or restored job
 The job ends with the program. Processes that the program leaves running are killed a second later, with a
 message, unless you give *--wait-all*. If the job was sent SIGTERM, they get it too, and have ten seconds to end.
 
-*mosix-run* passes signals on to the job, so Ctrl-C, *timeout*(1) and *nohup*(1) work. If *mosix-run* is
-killed or stopped, so is the job. SIGSTOP takes up to a second.
+*mosix-run* passes all signals on to the job, so Ctrl-C, *timeout*(1) and *nohup*(1) work. If *mosix-run* is
+killed or stopped, so is the job.
+
+*wait*(2) reports a stop only when the job has stopped, or after three seconds if it cannot, as on a silent node.
+Output that was on its way from another node follows after SIGCONT. SIGTSTP stops a job even if it handles that
+signal and means to go on.
 
 After SIGKILL, the *wait*(2) for *mosix-run* returns only when the job is dead. If the job's node is silent, it
 returns within a few seconds. The job can then change no more files on other nodes, but it keeps its locks and its own

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -50,6 +51,11 @@ int thread_resume(pid_t tid, int signal)
 int thread_resume_to_call(pid_t tid)
 {
 	return request(PTRACE_SYSCALL, tid, 0);
+}
+
+int thread_listen(pid_t tid)
+{
+	return request(PTRACE_LISTEN, tid, 0);
 }
 
 int thread_detach(pid_t tid, int signal)
@@ -111,17 +117,31 @@ int thread_interrupt(pid_t tid, int signal)
 	}
 }
 
+/* True for a zombie, and for an idle thread of a deputy (cli/run/deputy/hold_thread.h). */
+static bool never_runs(pid_t tid)
+{
+	_cleanup_free_ char *status = NULL, *name = NULL;
+	pid_t tracer;
+	uid_t uid;
+
+	if (proc_read(tid, "status", &status) < 0)
+		return false;
+	if (strstr(status, "\nState:\tZ"))
+		return true;
+	tracer = (pid_t)number_after(status, "\nTracerPid:", 10);
+	return tracer > 0 && proc_uid(tracer, &uid) == 0 && !uid &&
+	       proc_read(tracer, "comm", &name) == 0 && !strcmp(name, HOLD_TRACER_NAME "\n");
+}
+
 int thread_stop(struct thread_stop *t, pid_t tid)
 {
-	struct proc_stat st;
 	int r;
 
 	*t = (struct thread_stop){tid};
 	if (tasks_has_vfork_child(tid))
 		return -EBUSY;
 	r = thread_seize(tid, 0);
-	/* Every deputy has a zombie thread (cli/run/deputy/hold_thread.h). */
-	if (r == -EPERM && proc_stat(tid, &st) == 0 && st.state == 'Z')
+	if (r == -EPERM && never_runs(tid))
 		return -ESRCH;
 	if (r < 0)
 		return r;

@@ -16,6 +16,9 @@
 /* The stop at the entry or exit of a call, with PTRACE_O_TRACESYSGOOD. */
 #define CALL_STOP (SIGTRAP | 0x80)
 
+/* mosixd's threads of this name trace deputies. What they trace counts as exited here. */
+#define HOLD_TRACER_NAME "mosix-hold"
+
 struct thread_stop {
 	pid_t tid;
 };
@@ -28,11 +31,12 @@ struct thread_stop {
 int thread_stop(struct thread_stop *t, pid_t tid);
 /* Only begins to trace it, with the ptrace(2) @options. Returns 0 or a negative errno. */
 int thread_seize(pid_t tid, long options);
-/* These return at once, with 0 or a negative errno. A thread that goes on takes @signal, or none. */
+/* These return 0 or a negative errno at once. A thread that goes on takes @signal, or none. */
 int thread_ask_to_stop(pid_t tid);
 int thread_set_options(pid_t tid, long options);
 int thread_resume(pid_t tid, int signal);
 int thread_resume_to_call(pid_t tid);
+int thread_listen(pid_t tid);
 int thread_detach(pid_t tid, int signal);
 /*
  * Waits for the next stop of a traced thread. Returns its signal, with any ptrace event in the next

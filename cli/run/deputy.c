@@ -321,7 +321,6 @@ static bool run_control(struct deputy *d)
 	struct link_frame f;
 	bool any = false;
 
-	job_control_note_progress(d->job_control);
 	signals_die_if_due(d->signals);
 	if (d->child_job)
 		child_job_post(d->child_job);

@@ -6,7 +6,7 @@
  *
  *	mimic        the name and the end of this process
  *	nodes        the nodes on which the job may run, and their names
- *	hold_thread  an exited thread, by which mosixd keeps us from being reaped before the job
+ *	hold_thread  idle threads, by which mosixd hides our end or stop until that of the job
  *	connection   the socket to mosixd, the path of the job link, redialling
  *	parking      signals for a parked job
  *	home         mosixd's messages, and what they have said about the job

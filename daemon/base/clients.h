@@ -35,6 +35,7 @@ struct client {
 	uint64_t inside;         /* the job from inside which it has connected, or 0 */
 	struct job *job;         /* for a deputy: the job that this connection serves */
 	pid_t hold_thread;       /* that a deputy has offered, by its own number for it; or 0 */
+	pid_t brake_thread;      /* likewise */
 	const char *confinement; /* of a local one when it connected (confinement.h) */
 	bool is_family_deputy;   /* it runs mosix-deputy */
 	bool is_greeted;         /* its Hello has come, with the next two */

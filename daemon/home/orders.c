@@ -125,19 +125,28 @@ static bool wake_if_continued(struct job *j)
 	return is_late && job_wake_deputy(j, true);
 }
 
-void job_forward_deputy_stop(struct job *j)
+bool job_send_deputy_stop(struct job *j, uint64_t id)
 {
 	Mosix__GuestSignal m;
 
+	/* The next tick wakes a deputy that has stopped too late. */
+	if (!job_is_under_way(j) || !FORWARDS_STOPS ||
+	    (clock_ms() < j->signals.late_stop_ms && !j->signals.awaits_cont))
+		return false;
+	fill_signal(&m, j, SIGSTOP);
+	m.has_deputy_stop = true;
+	m.deputy_stop = id;
+	return node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base) == 0;
+}
+
+void job_forward_deputy_stop(struct job *j)
+{
 	if (j->signals.count && clock_ms() < j->signals.late_stop_ms)
 		j->signals.late_stop_ms = clock_ms() + LATE_STOP_MS;
-	if (!job_is_under_way(j) || !job_has_stopped_deputy(j) || !FORWARDS_STOPS)
+	if (!job_is_under_way(j) || !job_has_stopped_deputy(j))
 		return;
-	if (wake_if_killed(j) || wake_if_continued(j) || job_is_frozen(j, LIFE_STOPPED))
-		return;
-	fill_signal(&m, j, SIGSTOP);
-	m.has_group = m.group = true;
-	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);
+	if (!wake_if_killed(j) && !wake_if_continued(j) && !job_is_frozen(j, LIFE_STOPPED))
+		(void)job_send_deputy_stop(j, (uint64_t)clock_usec());
 }
 
 static void send_settings(const struct job *j, bool frozen)

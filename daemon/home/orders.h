@@ -15,9 +15,11 @@ void job_send_kill(struct job *j);
 /* Resends the signals that the copy has not acknowledged. */
 void job_send_signals(struct job *j);
 /*
- * Stops the job if its deputy is stopped. The deputy cannot catch SIGSTOP, so home polls its state,
- * and repeats the signal until the job has stopped. The deputy itself continues the job.
+ * Stops the job because its deputy has stopped; the deputy itself continues it. The copy confirms
+ * each new @id. Returns false if no order was sent.
  */
+bool job_send_deputy_stop(struct job *j, uint64_t id);
+/* Call it each second. It finds the stops that a hold has missed (deputy/holds.h). */
 void job_forward_deputy_stop(struct job *j);
 /* Call it for each signal of the user. A deputy may learn of a stop only after the SIGCONT. */
 void job_note_stop_or_cont(struct job *j, uint32_t signal);

@@ -15,6 +15,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
 #include "daemon/home/deputy/deputy.h"
+#include "daemon/home/deputy/holds.h"
 #include "daemon/home/ended/end.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
@@ -158,6 +159,8 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 
 	if (!j || j->copy.node != from || j->copy.gen != m->gen)
 		return 0;
+	if (m->deputy_stop)
+		hold_confirm_stop(j, m->deputy_stop);
 	if (m->signal)
 		checkpoints_note_signal(j, m->signal);
 	first = j->signals.seq - j->signals.count + 1;

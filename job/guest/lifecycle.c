@@ -77,6 +77,9 @@ static struct {
 	Mosix__GuestExited exited;
 	int untold_stop; /* a signal */
 	uint64_t stop_fence;
+	uint64_t deputy_stop;  /* the last one that home has told us of (GuestSignal) */
+	bool must_confirm;     /* that one */
+	bool stops_for_deputy; /* mosix-init has yet to report the stop that this causes */
 } life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
 
 /* Returns true if there were any. */
@@ -470,7 +473,10 @@ static void on_main_status(struct guest *g, int status)
 		/* init reports the stop again after a move has restored a stopped job. */
 		if (!g->copy.stopped) {
 			streams_take_tty(g->streams);
-			life.untold_stop = WSTOPSIG(status);
+			life.untold_stop = life.stops_for_deputy && WSTOPSIG(status) == SIGSTOP
+						   ? LINK_STOPPED_WITH_DEPUTY
+						   : WSTOPSIG(status);
+			life.stops_for_deputy = false;
 			life.stop_fence = carried_fence(g->carried);
 		}
 		g->copy.stopped = true;
@@ -592,6 +598,12 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 	if (sig < 1 || sig > 64 || !g->copy.init)
 		return true;
 	if (tell_init(sig | reach)) {
+		/* The report of that stop comes before this signal, or never. */
+		if (sig == SIGCONT && life.stops_for_deputy) {
+			streams_await_signal(g->streams);
+			guest_job_read_state(g);
+			life.stops_for_deputy = false;
+		}
 		g->copy.stopped &= sig != SIGCONT;
 		life.killed |= sig == SIGKILL;
 		thaw_to_end(g, sig);
@@ -660,6 +672,38 @@ void guest_report_signal(struct guest *g, int sig)
 		send_ack(g, 0, sig);
 }
 
+/* Home repeats the order until it is confirmed. It follows all that the deputy has sent. */
+static void stop_with_deputy(struct guest *g, uint64_t id)
+{
+	if (id == life.deputy_stop)
+		return;
+	streams_catch_up(g->streams);
+	if (!g->copy.stopped) {
+		if (!pass_signal(g, SIGSTOP, INIT_TO_GROUP))
+			return;
+		life.stops_for_deputy = true;
+	}
+	life.deputy_stop = id;
+	life.must_confirm = true;
+}
+
+/* mosixd holds this back until the job's changes to files have arrived (daemon/copies/closes.h). */
+static void confirm_stop(struct guest *g)
+{
+	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
+
+	/* Nobody reports the stop of orphans. */
+	if (!life.must_confirm ||
+	    !(g->copy.stopped || life.status & INIT_ORPHANS || guest_job_has_ended(g)))
+		return;
+	life.must_confirm = false;
+	m.has_job = m.has_gen = m.has_deputy_stop = true;
+	m.job = g->copy.job;
+	m.gen = g->copy.gen;
+	m.deputy_stop = life.deputy_stop;
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
+}
+
 /*
  * Home resends all unacknowledged signals in order, so accept only the next number.
  *
@@ -670,6 +714,10 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 {
 	const int reach = (m->group ? INIT_TO_GROUP : 0) | (m->all ? INIT_TO_ALL : 0);
 
+	if (m->deputy_stop) {
+		stop_with_deputy(g, m->deputy_stop);
+		return;
+	}
 	if (m->signal == SIGKILL)
 		GUEST_STEP(g, SIGKILL, .text = "The job was killed", .cause = CAUSE_ENDED);
 	if (m->signal == SIGKILL && m->seq && m->seq <= g->signal_seq && g->copy.init &&
@@ -864,6 +912,7 @@ void guest_job_quit(struct guest *g)
 void guest_job_before_wait(struct guest *g)
 {
 	tell_stop(g);
+	confirm_stop(g);
 	if (job_copy_state(&g->copy) != MOSIX__GUEST_STATE__GUEST_RUNNING || g->copy.init)
 		return;
 	if (!life.init_exited) {

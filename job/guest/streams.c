@@ -676,7 +676,7 @@ int streams_tell_descendant(struct streams *s, uint32_t pid)
 }
 
 /* mosix-init runs from the moment when it is told of a signal until it has sent that. */
-static void await_signal(struct streams *s)
+void streams_await_signal(struct streams *s)
 {
 	struct proc_stat st;
 
@@ -693,12 +693,12 @@ void streams_take_messages(struct streams *s)
 	while (job_copy_is_running(s->copy) && endpoint_control_next(s->ep, &f)) {
 		give_pipe_inputs(s);
 		if (f.kind == LINK_RESULT && s->has_signalled)
-			await_signal(s);
+			streams_await_signal(s);
 		s->has_signalled |= f.kind == LINK_SIGNAL;
 		if (f.kind == LINK_SIGNAL)
 			s->handlers->on_signal(s->arg, f.arg & (uint16_t)~LINK_SIGNAL_GROUP,
 					       f.arg & LINK_SIGNAL_GROUP);
-		else if (f.kind == LINK_CONT)
+		else if (f.kind == LINK_CONT && (!f.arg || s->copy->stopped))
 			s->handlers->on_signal(s->arg, SIGCONT, true);
 		else if (f.kind == LINK_KILLED)
 			take_result(s, -(int64_t)f.arg);
@@ -792,6 +792,13 @@ static void direct_event(struct ev_loop *loop, ev_io *w, int revents)
 		take_frame(s, &f);
 	if (r < 0)
 		streams_link_down(s);
+}
+
+void streams_catch_up(struct streams *s)
+{
+	if (s->direct)
+		direct_event(event_loop, &s->direct_io, EV_READ);
+	streams_take_messages(s);
 }
 
 static void fill_path(struct streams *s)

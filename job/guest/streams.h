@@ -44,6 +44,10 @@ struct stdio *streams_stdio(struct streams *s);
 struct lane *streams_lane(const struct streams *s);
 /* Acts on the deputy's control messages. Call it before streams_before_wait(). */
 void streams_take_messages(struct streams *s);
+/* The same, but first reads a direct path, whose messages the daemon's could overtake. */
+void streams_catch_up(struct streams *s);
+/* Waits until mosix-init has sent the signals of which it has been told. */
+void streams_await_signal(struct streams *s);
 /* Does the I/O that the last events made possible. Call it before the loop waits. */
 void streams_before_wait(struct streams *s);
 

@@ -39,13 +39,16 @@
  * - WINSIZE: the body is a struct winsize. With arg = LINK_PARENT_ENDED it says instead that the
  *   deputy's parent has ended, so the job's must. The deputies in a family's checkpoint say it so.
  * - TERMIOS: the body is a struct termios.
- * - CONT: the deputy was continued; continue the job's processes.
+ * - CONT: the deputy was continued; continue the job's processes. With arg = LINK_CONT_IF_STOPPED
+ *   a job that runs gets no signal.
  * - GROUND: arg is 1 if the deputy is in the foreground of the user's terminal. If it is 0, the job
  *   must be in the background of its own terminal too.
  * - KILLED: the answer to KILL; arg is 0 or the errno.
  *
  * From the guest to the deputy:
- * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself.
+ * - STOPPED: the signal arg stopped the job's main process; the deputy stops itself. With
+ *   arg = LINK_STOPPED_WITH_DEPUTY, home has stopped it because the deputy was stopped. A deputy
+ *   that reads this runs again, and repeats its CONT, which may have overtaken that stop.
  * - ENDED: the job's main process ended with the wait(2) status arg. Its last output may still be
  *   in flight.
  * - OFFSET: the job has ended, and had a file in place of the stream arg. The body is the
@@ -93,6 +96,9 @@
 #define LINK_EOF_BROKEN 1u
 #define LINK_SIGNAL_GROUP 0x100u
 #define LINK_PARENT_ENDED 1u
+#define LINK_CONT_IF_STOPPED 1u
+/* The number of SIGCONT, because the deputies in old checkpoints accept only signals. */
+#define LINK_STOPPED_WITH_DEPUTY 18
 #define LINK_WANT_SIZE 12 /* bytes */
 #define LINK_WANT_ALL UINT32_MAX
 #define LINK_FIRST_INPUT_MAX (128u << 10) /* bytes in JobStart.first_input */

@@ -43,7 +43,7 @@
 #define DEPUTY_KILL_GROUP 0x6d6b6c67
 /* The value of a SIGCONT that follows it, and is not meant for the job. */
 #define DEPUTY_STAY_AWAKE 0x6d6b6c61
-/* Ends the thread of cli/run/deputy/hold_thread.h. It is glibc's own, so no deputy passes it on. */
+/* Ends a thread of cli/run/deputy/hold_thread.h. It is glibc's own, so no deputy passes it on. */
 #define DEPUTY_END_THREAD_SIGNAL 32
 
 static inline bool deputy_call_is_kill(int sig, int code, int value)

@@ -1,6 +1,7 @@
 #!/bin/bash
-# Checks that nobody can reap a killed deputy while its job can still act (daemon/home/deputy/holds.h).
-# everyday: a killed mosix-run or deputy outlasts its job; a silent node's copy is fenced; mosixd dies meanwhile
+# Checks that nobody can reap a killed deputy while its job can still act, and likewise for stops
+# (daemon/home/deputy/holds.h).
+# everyday: a killed mosix-run or deputy outlasts its job; a silent node's copy is fenced; mosixd dies meanwhile; stops
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
@@ -19,14 +20,21 @@ def until(condition):
     while not condition():
         assert time.monotonic() < end
         time.sleep(0.01)
-def start(*command):
+def start(*command, **options):
     if os.path.exists("ready"): os.unlink("ready")
-    p = subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True)
+    p = subprocess.Popen(command, stdin=subprocess.DEVNULL, **(options or {"start_new_session": True}))
     atexit.register(p.kill)
     until(lambda: os.path.exists("ready"))
     return p
-def is_held(p): return any("\nState:\tZ" in open(f"/proc/{p.pid}/task/{t}/status").read()
-                           for t in os.listdir(f"/proc/{p.pid}/task"))
+def threads(p): return [open(f"/proc/{p.pid}/task/{t}/status").read() for t in os.listdir(f"/proc/{p.pid}/task")]
+def is_held(p):
+    try: return sum("\nState:\tt" in t and "\nSigPnd:\t0000000080000000" in t for t in threads(p)) == 2
+    except (FileNotFoundError, ProcessLookupError): return False
+def stop(p, number=signal.SIGSTOP):
+    p.send_signal(number)
+    return os.WSTOPSIG(os.waitpid(p.pid, os.WUNTRACED)[1])
+def await_writer(): size = os.path.getsize("ready"); until(lambda: os.path.getsize("ready") > size)
+writer = "perl", "-e", "while (1) { open F, q(>>ready); print F 1; close F; select undef, undef, undef, 0.001 }"
 def lock_state():
     try: fcntl.flock(open("lock"), fcntl.LOCK_EX | fcntl.LOCK_NB); return "free"
     except BlockingIOError: return "taken"
@@ -73,25 +81,122 @@ whole_family() {
 }
 step "or when the mosix-run of its family is" whole_family
 
-under_tracers() {
+under_strace() {
 	assert_eq "$(play <<-'PY' | xargs
 		p = start("strace", "-Df", "-o", "/dev/null", "mosix-run", "-n", "n2", *locker)
 		until(lambda: is_held(p))
-		p.kill()
-		print(p.wait(), lock_state())
-		p = start("mosix-run", "-n", "n2", *locker)
-		until(lambda: is_held(p))
-		os.environ["DEBUGINFOD_URLS"] = ""
-		yama = "/proc/sys/kernel/yama/ptrace_scope"
-		if not os.path.exists(yama) or int(open(yama).read()) == 0:
-		    subprocess.run(["gdb", "-readnever", "-batch", "-p", str(p.pid), "-ex", "info registers rip"],
-		                   check=True, capture_output=True)
+		print(stop(p))
 		p.kill()
 		print(p.wait(), lock_state())
 	PY
-	)" "-9 free -9 free"
+	)" "19 -9 free"
 }
-step "that holds under strace, and after a visit of gdb" under_tracers
+step "that holds under strace" under_strace
+
+# The second stop of each round follows its SIGCONT too closely for the job to answer.
+stops='def try_stops(p):
+    until(lambda: is_held(p))
+    for i in range(20):
+        assert stop(p) == signal.SIGSTOP
+        p.send_signal(signal.SIGCONT)
+        time.sleep(i / 10000)
+        number = signal.SIGTSTP if i == 19 else signal.SIGSTOP
+        if i == 19: await_writer()
+        assert stop(p, number) == number
+        size = os.path.getsize("ready")
+        time.sleep(0.03)
+        assert os.path.getsize("ready") == size, f"the stopped job writes in round {i}"
+        p.send_signal(signal.SIGCONT)
+        await_writer()
+    for i in range(200):
+        p.send_signal(signal.SIGSTOP)
+        time.sleep(i % 20 / 20000)
+        p.send_signal(signal.SIGCONT)
+        time.sleep(i % 7 / 10000)
+    time.sleep(0.2)
+    await_writer()
+'
+wait_for_any_job() {
+	test_number deputy/brake-ms 100000 n1
+	on_exit 'test_number deputy/brake-ms 3000 n1'
+}
+
+stopped_jobs() {
+	wait_for_any_job
+	play <<-PY
+		$stops
+		for node in "home", "n2":
+		    p = start("mosix-run", "-n", node, *writer, process_group=0)
+		    try_stops(p)
+		    p.kill()
+		    p.wait()
+	PY
+}
+step "a job writes nothing once its mosix-run counts as stopped, and misses no SIGCONT" stopped_jobs
+
+stopped_child() {
+	wait_for_any_job
+	play <<-PY
+		$stops
+		if len(sys.argv) == 1:
+		    itself = open("/proc/self/cmdline").read().split("\\0")[:-1]
+		    os.execvp("mosix-run", ["mosix-run", "--on", "n2", "--send", "perl", *itself, "inside"])
+		try_stops(start(*writer, process_group=0))
+	PY
+}
+step "nor does a child" stopped_child
+
+own_stop() {
+	play <<-'PY'
+		p = start("mosix-run", "-n", "n2", "sh", "-c",
+		          ": >ready; until [ -e go ]; do sleep 0.01; done; : >went; until [ -e on ]; do sleep 0.01; done; kill -STOP $$")
+		stop(p)
+		p.send_signal(signal.SIGCONT)
+		open("go", "w").close()
+		until(lambda: os.path.exists("went"))
+		open("on", "w").close()
+		assert os.WIFSTOPPED(os.waitpid(p.pid, os.WUNTRACED)[1])
+	PY
+}
+step "a job can stop itself just after it was continued" own_stop
+
+# stop_in_cut COMMAND...: runs the command while a stop waits for the job's node
+stop_in_cut() {
+	local caller
+	on_exit 'lab net n2 heal'
+	play <<-'PY' &
+		p = start("mosix-run", "-n", "n2", *writer)
+		until(lambda: is_held(p))
+		open("running", "w").close()
+		until(lambda: os.path.exists("cut"))
+		p.send_signal(signal.SIGSTOP)
+		open("sent", "w").close()
+		os.waitpid(p.pid, os.WUNTRACED)
+		open("stopped", "w").close()
+		p.send_signal(signal.SIGCONT)
+		await_writer()
+	PY
+	caller=$!
+	wait_for 30 here test -e running
+	lab net n2 cut
+	here touch cut
+	wait_for 30 here test -e sent
+	"$@"
+	wait_for 30 here test -e stopped
+	lab net n2 heal
+	wait $caller
+	wait_for 30 no_link_down
+}
+silent_stop() {
+	test_number deputy/brake-ms 3000 n1
+	stop_in_cut true
+}
+step "the caller sees a stop even if the job's node is silent" silent_stop
+stop_without_home() {
+	wait_for_any_job
+	stop_in_cut lab sh n1 systemctl kill --kill-whom=main -s KILL mosixd
+}
+step "or if mosixd dies meanwhile" stop_without_home
 
 silent_node() {
 	local third=/home/alice/third caller

@@ -115,6 +115,7 @@ struct chan *connection_daemon(const struct connection *c)
 void connection_redial(struct connection *c)
 {
 	Mosix__DeputyHello hello = MOSIX__DEPUTY_HELLO__INIT;
+	struct hold_threads threads;
 	struct err e;
 
 	c->redial_ms = clock_ms() + REDIAL_MS;
@@ -123,8 +124,10 @@ void connection_redial(struct connection *c)
 	hello.has_job = true;
 	hello.job = c->job;
 	hello.has_succeeds = hello.succeeds = c->is_heir;
-	hello.has_hold_thread = true;
-	hello.hold_thread = (uint32_t)hold_thread_start();
+	threads = hold_threads_start();
+	hello.has_hold_thread = hello.has_brake_thread = true;
+	hello.hold_thread = threads.hold;
+	hello.brake_thread = threads.brake;
 	if (msg_send(c->daemon, MOSIX__MSG_TYPE__MSG_DEPUTY_HELLO, &hello.base, -1) < 0)
 		control_lost(c);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts the thread of hold_thread.h behind the back of the C library. */
+/* Starts the threads of hold_thread.h behind the back of the C library. */
 #include "cli/run/deputy/hold_thread.h"
 
 #include <sched.h>
@@ -40,17 +40,26 @@ static long clone_waiter(void)
 	return result;
 }
 
-pid_t hold_thread_start(void)
+static uint32_t replace(uint32_t last)
 {
-	static long last;
+	long tid;
+
+	if (last)
+		(void)tgkill(getpid(), (pid_t)last, DEPUTY_END_THREAD_SIGNAL);
+	tid = clone_waiter();
+	return tid > 0 ? (uint32_t)tid : 0;
+}
+
+struct hold_threads hold_threads_start(void)
+{
+	static struct hold_threads last;
 	const uint64_t all = UINT64_MAX;
 	uint64_t before;
 
-	if (last > 0)
-		(void)tgkill(getpid(), (pid_t)last, DEPUTY_END_THREAD_SIGNAL);
 	if (syscall(SYS_rt_sigprocmask, SIG_SETMASK, &all, &before, sizeof(all)) < 0)
-		return 0;
-	last = clone_waiter();
+		return (struct hold_threads){};
+	last.hold = replace(last.hold);
+	last.brake = replace(last.brake);
 	(void)syscall(SYS_rt_sigprocmask, SIG_SETMASK, &before, NULL, sizeof(before));
-	return last > 0 ? (pid_t)last : 0;
+	return last;
 }

@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Linux lets nobody reap a process while one of its threads is a zombie, and a traced thread stays
- * a zombie until its tracer lets go. So a deputy starts a thread that only waits for a signal and
- * exits. mosixd traces that thread, and then sends the signal (daemon/home/deputy/holds.h).
+ * The two threads by which mosixd holds the deputy's death and stops back from its caller
+ * (daemon/home/deputy/holds.h). They only wait for a signal and exit. mosixd keeps them in a stop
+ * of ptrace(2) with that signal pending, so they exit as soon as it lets go or dies.
  *
- * A zombie takes no part in signals and stops, and debuggers pass it over. But execve() waits until
- * the tracer has let go, and criu cannot save such a process.
+ * Meanwhile they take no signals. But execve() waits for the tracer, criu cannot save the process,
+ * and gdb cannot attach to it.
  */
 #ifndef MOSIX_CLI_RUN_DEPUTY_HOLD_THREAD_H
 #define MOSIX_CLI_RUN_DEPUTY_HOLD_THREAD_H
 
-#include <sys/types.h>
+#include <stdint.h>
 
-/* Ends the caller's last such thread, and starts a new one. Returns its ID, or 0 on failure. */
-pid_t hold_thread_start(void);
+/* Thread IDs; 0 if a thread could not be started. */
+struct hold_threads {
+	uint32_t hold, brake;
+};
+
+/* Ends the caller's last such threads, and starts new ones. */
+struct hold_threads hold_threads_start(void);
 
 #endif

@@ -12,18 +12,15 @@
 #define STOP_WAIT_MS 300
 /* How late LINK_STOPPED may arrive for a stop of the deputy that is already over. */
 #define STALE_STOP_MS 1000
-/* The same for a stop by SIGSTOP, which mosixd passes on: it checks the deputy once a second. */
-#define STALE_SIGSTOP_MS 5000
 
 struct job_control {
 	struct job_control_parts parts;
 
 	int64_t stop_deadline_ms; /* to stop ourselves without LINK_STOPPED; 0 = none */
 	int64_t stale_stop_ms;    /* until then, LINK_STOPPED belongs to a stop that is over */
-	int64_t stale_sigstop_ms; /* the same for a stop by SIGSTOP */
 	int forwarded_stop;       /* SIGTTIN or SIGTTOU, if the job has got it from us */
 	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
-	bool cont_under_way;      /* after a SIGSTOP: the job has not been continued yet */
+	bool cont_under_way;      /* a report that arrives meanwhile is older than our SIGCONT */
 	bool cont_again;          /* repeat LINK_CONT once the job has all keys: ^Z may be one */
 	bool is_killed;
 };
@@ -107,6 +104,7 @@ void job_control_note_signal(struct job_control *j, int sig, bool is_ignored)
 {
 	if (is_terminal_stop(sig))
 		j->forwarded_stop = sig;
+	j->cont_under_way &= sig != SIGTSTP && !is_terminal_stop(sig);
 	if (sig == SIGTSTP && !is_ignored)
 		j->stop_deadline_ms =
 			clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
@@ -117,8 +115,14 @@ void job_control_on_stopped(struct job_control *j, int sig)
 	struct terminal *terminal = j->parts.terminal;
 	bool ours = j->stop_deadline_ms != 0;
 
-	if (clock_ms() < j->stale_stop_ms || (sig == SIGSTOP && clock_ms() < j->stale_sigstop_ms)) {
-		j->stale_stop_ms = 0; /* keep stale_sigstop_ms: more of those may come */
+	/* Home has stopped the job because we were stopped, and we run again. */
+	if (sig == LINK_STOPPED_WITH_DEPUTY) {
+		if (!is_pending(SIGCONT))
+			endpoint_control_put(j->parts.ep, LINK_CONT, LINK_CONT_IF_STOPPED, NULL, 0);
+		return;
+	}
+	if (clock_ms() < j->stale_stop_ms || j->cont_under_way) {
+		j->stale_stop_ms = 0;
 		continue_job(j);
 		return;
 	}
@@ -141,26 +145,18 @@ void job_control_on_continued(struct job_control *j)
 	/* Our group was stopped and continued before the job reported its stop. */
 	if (j->stop_deadline_ms)
 		j->stale_stop_ms = clock_ms() + STALE_STOP_MS;
-	/* Unless we stopped ourselves, SIGSTOP did, and home has stopped the job too. */
+	/* Unless we stopped ourselves, the report of a stop may be on its way. */
 	j->cont_under_way |= !j->stopped_self;
 	j->stopped_self = false;
 	j->stop_deadline_ms = 0;
 	continue_job(j);
 }
 
-/* Counts from the moment when the job is continued: the path may be down for long. */
-void job_control_note_progress(struct job_control *j)
-{
-	if (!j->cont_under_way)
-		return;
-	j->stale_sigstop_ms = clock_ms() + STALE_SIGSTOP_MS;
-	j->cont_under_way = !endpoint_control_is_finished(j->parts.ep);
-}
-
 bool job_control_run_due(struct job_control *j)
 {
 	bool any = false;
 
+	j->cont_under_way &= !endpoint_control_is_finished(j->parts.ep);
 	if (j->cont_again && endpoint_is_flushed(j->parts.ep, LINK_TTY_IN)) {
 		continue_job(j);
 		any = true;

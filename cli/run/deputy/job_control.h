@@ -39,9 +39,7 @@ void job_control_note_kill(struct job_control *j);
 /* Stops the deputy, or with @group its process group, so that the user gets the shell back. */
 void job_control_stop(struct job_control *j, int sig, bool group);
 
-/* Call it before the control messages are handled, … */
-void job_control_note_progress(struct job_control *j);
-/* … and this after them. It stops or continues if that is due, and then returns true. */
+/* Call it after the control messages. It stops or continues if that is due, and returns true. */
 bool job_control_run_due(struct job_control *j);
 /* Returns when a stop is due, as clock_ms(); 0 = never. */
 int64_t job_control_deadline_ms(const struct job_control *j);

@@ -385,8 +385,13 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 		set_automatic(&p, o->automatic);
 		set_file_fds(&p, ud);
 	}
-	p.start.has_hold_thread = !o->detach;
-	p.start.hold_thread = o->detach ? 0 : (uint32_t)hold_thread_start();
+	if (!o->detach) {
+		const struct hold_threads threads = hold_threads_start();
+
+		p.start.has_hold_thread = p.start.has_brake_thread = true;
+		p.start.hold_thread = threads.hold;
+		p.start.brake_thread = threads.brake;
+	}
 	r = msg_send(c, MOSIX__MSG_TYPE__MSG_JOB_START, &p.start.base, bundle);
 	return r < 0 ? start_request_error(r, e) : 0;
 }

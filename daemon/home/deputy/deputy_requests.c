@@ -113,6 +113,7 @@ static int on_hello(struct client *c, const struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	c->hold_thread = (pid_t)m->hold_thread;
+	c->brake_thread = (pid_t)m->brake_thread;
 	if (m->succeeds)
 		take_successor(c);
 	j = find_deputy_job(c, m->job);
@@ -148,6 +149,7 @@ static int on_start(struct client *c, const struct chan_frame *f)
 	if (m->spec && job_awaits_number(c->d, m->spec))
 		return process_has_ended(&c->process) ? -ECONNRESET : CONN_FRAME_LATER;
 	c->hold_thread = (pid_t)m->hold_thread;
+	c->brake_thread = (pid_t)m->brake_thread;
 	bundle = chan_take_fd(c->conn->chan);
 	if (m->spec && m->spec->queue)
 		PUBLISH(c->d, job_submitted, c, m, &bundle);

@@ -1,135 +1,112 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Gives each hold a thread of its own as the tracer; see holds.h. ptrace() waits while its target
- * is in execve(), so a user could otherwise block the loop, or the holds of others.
- */
+/* Ties each job to the tracer of its deputy, and acts on what that sees; see holds.h. */
 #include "daemon/home/deputy/holds.h"
 
 #include <fcntl.h>
-#include <pthread.h>
-#include <semaphore.h>
+#include <poll.h>
 #include <signal.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/param.h>
-#include <sys/wait.h>
+#include <unistd.h>
 #include <uthash.h>
 
-#include "ckpt/process/thread_stop.h"
 #include "common/cleanup.h"
-#include "common/clock.h"
 #include "common/fd.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "daemon/base/clients.h"
+#include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/watchers.h"
+#include "daemon/home/deputy/tracer.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
-#include "job/watcher/deputy_call.h"
+#include "daemon/home/orders.h"
 
-#define STACK_BYTES (256u << 10) /* enough for the sanitizers */
-#define ENTRIES_MAX 16           /* in /proc/PID/task of a deputy */
-#define NAP_MAX_MS 1000
+#define ENTRIES_MAX 16 /* in /proc/PID/task of a deputy */
 
-/* The tracer frees this after its release. */
 struct hold {
 	uint64_t job;
-	pid_t pid, tid;
+	pid_t pid;
+	struct tracer *tracer;
 	int socket; /* the deputy's connection while @hangups has it (borrowed); else -1 */
 	bool is_kept;
-	atomic_bool is_zombie;
-	sem_t released;
 	UT_hash_handle hh;
 };
 
 static struct hold *holds;
 /* An epoll descriptor. The loop misses the end of a connection that a full link keeps unread. */
 static struct ev_io hangups;
+/* A pipe into which the tracers write each struct tracer_stop. */
+static struct ev_io stops;
+static int stops_writer = -1;
 
-/*
- * Returns when the thread is a zombie, or at the release: a user's thread need never exit. A stop
- * of the deputy may catch it first.
- */
-static void await_zombie(struct hold *h)
+static struct hold *find(uint64_t job)
 {
-	for (int nap_ms = 1;; nap_ms = MIN(2 * nap_ms, NAP_MAX_MS)) {
-		const struct timespec until = clock_deadline(nap_ms);
-		siginfo_t info = {0};
+	struct hold *h;
 
-		if (sem_clockwait(&h->released, CLOCK_MONOTONIC, &until) == 0) {
-			sem_post(&h->released);
-			return;
-		}
-		if (waitid(P_PID, (id_t)h->tid, &info, WEXITED | WNOHANG | WNOWAIT | __WALL) < 0)
-			return;
-		if (info.si_code == CLD_TRAPPED) {
-			(void)thread_resume(h->tid, info.si_status >> 8 ? 0 : info.si_status);
-		} else if (info.si_pid) {
-			h->is_zombie = true;
-			return;
-		}
-	}
+	HASH_FIND(hh, holds, &job, sizeof(job), h);
+	return h;
 }
 
-/* The end of this thread lets go of the traced one. */
-static void *trace(void *arg)
-{
-	struct hold *h = arg;
-	const bool is_traced = thread_seize(h->tid, 0) == 0;
-
-	(void)tgkill(h->pid, h->tid, DEPUTY_END_THREAD_SIGNAL);
-	if (is_traced)
-		await_zombie(h);
-	while (sem_wait(&h->released) < 0)
-		;
-	free(h);
-	return NULL;
-}
-
-static bool start_tracer(struct hold *h)
-{
-	pthread_attr_t attr;
-	pthread_t thread;
-	sigset_t all;
-	bool is_started;
-
-	sigfillset(&all);
-	pthread_attr_init(&attr);
-	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	pthread_attr_setstacksize(&attr, STACK_BYTES);
-	is_started = pthread_attr_setsigmask_np(&attr, &all) == 0 &&
-		     pthread_create(&thread, &attr, trace, h) == 0;
-	pthread_attr_destroy(&attr);
-	return is_started;
-}
-
-/* Returns our number for the thread that @c has offered, or 0 if it has no such thread. */
-static pid_t find_thread(const struct client *c)
+/* Returns our number for the thread that @c has @offered, or 0 if it has no such thread. */
+static pid_t find_thread(const struct client *c, pid_t offered)
 {
 	const pid_t pid = c->process.pid;
 	_cleanup_dir_ DIR *threads = NULL;
 	const struct dirent *e;
 
-	if (c->hold_thread <= 0 || pid <= 0)
+	if (offered <= 0 || pid <= 0)
 		return 0;
 	if (!c->inside)
-		return c->hold_thread != pid && tgkill(pid, c->hold_thread, 0) == 0 ? c->hold_thread
-										    : 0;
+		return offered != pid && tgkill(pid, offered, 0) == 0 ? offered : 0;
 	if (fd_opendir(AT_FDCWD, proc_path(pid, "task").s, &threads) < 0)
 		return 0;
 	for (int i = 0; i < ENTRIES_MAX && (e = readdir(threads)); i++) {
 		const pid_t tid = (pid_t)number_after(e->d_name, "", 10);
 		pid_t inner;
 
-		if (tid > 0 && tid != pid && proc_ns_pid(tid, &inner) == 0 &&
-		    inner == c->hold_thread)
+		if (tid > 0 && tid != pid && proc_ns_pid(tid, &inner) == 0 && inner == offered)
 			return tid;
 	}
 	return 0;
+}
+
+/* A LINK_CONT among them would undo the stop. */
+static bool has_unrelayed_frames(const struct job *j)
+{
+	const struct conn *c = j->client ? j->client->conn : NULL;
+
+	return j->input.frames || (c && (c->blocked_on || ev_is_active(&c->rest) ||
+					 fd_poll(client_fd(j->client), POLLIN, 0)));
+}
+
+/* The tracer reports a stop again and again until it is confirmed. */
+static void on_stop(struct ev_loop *loop, struct ev_io *w, int revents)
+{
+	struct tracer_stop stop;
+
+	while (read(w->fd, &stop, sizeof(stop)) == sizeof(stop)) {
+		struct job *j = jobs_find(w->data, stop.job);
+
+		if (!j || job_is_starting(j) || has_unrelayed_frames(j))
+			continue;
+		if (!job_send_deputy_stop(j, stop.id) || job_is_frozen(j, JOB_HELD))
+			hold_confirm_stop(j, stop.id);
+	}
+}
+
+static int open_stops(struct mosixd *d)
+{
+	int ends[2];
+
+	if (stops_writer < 0 && pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0) {
+		reader_start(d->loop, &stops, on_stop, d, ends[0]);
+		stops_writer = ends[1];
+	}
+	return stops_writer;
 }
 
 static void on_hangup(struct ev_loop *loop, struct ev_io *w, int revents)
@@ -166,33 +143,44 @@ static void unwatch(struct hold *h)
 	h->socket = -1;
 }
 
-static struct hold *find(uint64_t job)
-{
-	struct hold *h;
-
-	HASH_FIND(hh, holds, &job, sizeof(job), h);
-	return h;
-}
-
 void hold_take(struct job *j, const struct client *c)
 {
-	const pid_t tid = j->deputy.pidfd < 0 || job_has_ended(j) ? 0 : find_thread(c);
+	struct tracer_task task = {.job = j->id, .pid = c->process.pid};
 	struct hold *h;
 
 	hold_release(j);
-	h = tid ? malloc(sizeof(*h)) : NULL;
+	if (j->deputy.pidfd >= 0 && !job_has_ended(j))
+		task.hold = find_thread(c, c->hold_thread);
+	h = task.hold ? malloc(sizeof(*h)) : NULL;
 	if (!h)
 		return;
-	*h = (struct hold){.job = j->id, .pid = c->process.pid, .tid = tid, .socket = -1};
-	if (sem_init(&h->released, 0, 0) < 0 || !start_tracer(h)) {
+	task.brake = find_thread(c, c->brake_thread);
+	task.stops = open_stops(j->d);
+	*h = (struct hold){.job = j->id, .pid = task.pid, .socket = -1};
+	h->tracer = tracer_start(&task);
+	if (!h->tracer) {
 		log_warn("Job %s may outlive its deputy for a moment: cannot start a thread",
 			 jobid_str(j->id).s);
-		(void)tgkill(h->pid, tid, DEPUTY_END_THREAD_SIGNAL);
 		free(h);
 		return;
 	}
 	HASH_ADD(hh, holds, job, sizeof(h->job), h);
 	watch(j->d, h, client_fd(c));
+}
+
+void hold_confirm_stop(const struct job *j, uint64_t id)
+{
+	const struct hold *h = find(j->id);
+
+	if (h)
+		tracer_confirm(h->tracer, id);
+}
+
+bool hold_end_threads(const struct job *j)
+{
+	const struct hold *h = find(j->id);
+
+	return !h || tracer_end_threads(h->tracer);
 }
 
 void hold_end(uint64_t job)
@@ -203,10 +191,8 @@ void hold_end(uint64_t job)
 		return;
 	unwatch(h);
 	HASH_DEL(holds, h);
-	/* Any thread may reap it, so neither the deputy nor criu has to wait for the tracer. */
-	if (h->is_zombie)
-		(void)waitpid(h->tid, NULL, WNOHANG | __WALL);
-	sem_post(&h->released);
+	tracer_release(h->tracer);
+	free(h);
 }
 
 void hold_release(struct job *j)

@@ -18,6 +18,7 @@
 #include "daemon/base/connection.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/deputy/holds.h"
 #include "daemon/home/deputy/job_link.h"
 #include "daemon/home/jobs.h"
 #include "policy/family/cut.h"
@@ -300,6 +301,8 @@ static const char *find_delay(const struct job *j, const struct member *m)
 	if (job_is_starting(j) || j->move.arbiter || j->move.queued ||
 	    (j->spec->split && j->copy.gen == 1))
 		return "it is still starting or moving; try again";
+	if (j->client && j->client->inside && !m->req && !hold_end_threads(j))
+		return "its deputy does not run";
 	return m->req && !m->step ? "it does not answer" : NULL;
 }
 
@@ -330,15 +333,18 @@ static int update_children(struct save *s, struct err *e)
 static enum member_state state_of(const struct save *s, const struct member *m, struct err *delay)
 {
 	const struct job *j = jobs_find(s->job->d, m->job);
-	const char *why = j ? find_delay(j, m) : "it has just been killed; try again";
+	const char *why;
 
 	if (m->failures >= CHILD_TRIES)
 		return MEMBER_FAILED;
-	if (cut_is_closed(&s->cut) && why) {
+	if (!cut_is_closed(&s->cut))
+		return m->is_done ? MEMBER_DONE : MEMBER_BUSY;
+	why = j ? find_delay(j, m) : "it has just been killed; try again";
+	if (why) {
 		blame(s, m->job, why, delay);
 		return MEMBER_UNSETTLED;
 	}
-	if (cut_is_closed(&s->cut) && !m->req)
+	if (!m->req)
 		return hosts_running_child(s, m) ? MEMBER_BUSY : MEMBER_IDLE;
 	return m->is_done ? MEMBER_DONE : MEMBER_BUSY;
 }
