@@ -84,6 +84,7 @@ struct copy {
 	bool has_token;                  /* waits for an image connection with @token */
 	Mosix__GuestExited *exit_report; /* set in GUEST_ENDED */
 	bool awaits_closes;              /* see closes.h */
+	bool has_last_barrier;           /* it was asked for after the last process had gone */
 	bool detached;                   /* no deputy waits for it */
 	uint32_t uid;
 	struct need need;    /* as declared; known from the start, and after a restart */

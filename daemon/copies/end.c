@@ -21,6 +21,7 @@
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/advertised_load.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/copies/closes.h"
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/scratch.h"
@@ -143,6 +144,17 @@ static bool has_never_run(const struct copy *c, const char *group)
 	return r == -ENOENT || (r == 0 && !usec);
 }
 
+/* Our report must follow the job's closes, as that of a guest does. */
+static bool awaits_last_closes(struct copy *c)
+{
+	const bool must_ask = !c->has_last_barrier && !c->awaits_closes;
+
+	if (c->discarded || c->exit_report)
+		return false;
+	c->has_last_barrier |= must_ask;
+	return copy_closes_must_wait(c, must_ask);
+}
+
 static void copy_sweep(struct copy *c)
 {
 	char group[CGROUP_PATH_MAX + 64];
@@ -158,7 +170,7 @@ static void copy_sweep(struct copy *c)
 		log_warn("Cannot kill the remaining processes of copy %s: %s", copy_title(c),
 			 strerror(-r));
 	r = cgroup_remove(group);
-	if (r == 0 || give_up)
+	if ((r == 0 && !awaits_last_closes(c)) || give_up)
 		copy_swept(c);
 	else
 		copy_arm(c, is_overdue(c) ? 1.0 : SWEEP_SECONDS);

@@ -55,6 +55,29 @@ locks_are_free() {
 }
 step "the job has no lock when its killed mosix-run is reaped" locks_are_free
 
+# The kernel reports a close after the process has gone. The node waits two seconds for it.
+late_close() {
+	local caller
+	on_exit 'lab sh n1 rm -f /run/mosix-fail/mfs.flock-ends'
+	play >"$test_tmp/out" <<-'PY' &
+		p = start("mosix-run", "-n", "n2", *locker)
+		until(lambda: is_held(p))
+		open("running", "w").close()
+		until(lambda: os.path.exists("paused"))
+		begin = time.monotonic()
+		p.kill()
+		print(p.wait(), lock_state() == "free" or time.monotonic() - begin > 1)
+	PY
+	caller=$!
+	wait_for 30 here test -e running
+	lab sh n1 sh -c 'install -m 777 -d /run/mosix-fail && echo pause >/run/mosix-fail/mfs.flock-ends'
+	here touch paused
+	wait $caller
+	lab sh n1 sh -c 'rm -f /run/mosix-fail/mfs.flock-ends*'
+	assert_eq "$(cat "$test_tmp/out")" "-9 True"
+}
+step "its node waits for a late close" late_close
+
 # The tether does not see a signal that is sent through a pidfd.
 deputy_of_family() {
 	assert_eq "$(play <<-'PY'
