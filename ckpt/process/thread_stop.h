@@ -17,7 +17,7 @@
 #define CALL_STOP (SIGTRAP | 0x80)
 
 /* mosixd's threads of this name trace deputies. What they trace counts as exited here. */
-#define HOLD_TRACER_NAME "mosix-hold"
+#define HOLD_TRACER_NAME "mosix-tracer"
 
 struct thread_stop {
 	pid_t tid;

@@ -37,7 +37,7 @@ SETTINGS = {"plain": ("", ""), "spread": (f"mosix-run --spread --on {','.join(NO
 FAULTY = ["streams/*", "inspect/away", "inspect/moved", "inspect/spread", "readers/*", "growing/home", "growing/away",
           "growing/moved", "pipe/away", "pipe/moved", "pipe/spread", "after-output/home", "after-output/away",
           "after-output/moved", "after-socket/away", "after-socket/moved", "after-socket/spread", "after-close/*",
-          "after-semaphore/*", "later-input/*", "input/*", "trap/*", "stop/*", "semaphore/*", "held/*",
+          "later-input/*", "input/*", "semaphore/*", "held/*",
           "alarm/spread", "locked/spread"]
 # mosix-run says this if one of our moves has displaced one of its own.
 OWN_MOVE_NOTICE = re.compile(rb"mosix-run: .* waits at home .*: a user's move has taken precedence\n")
