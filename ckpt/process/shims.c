@@ -23,7 +23,7 @@
 #define STACK_GAP_MIN (UINT64_C(64) << 20)
 #define SEARCH_MAX 16384
 #define SLOT_SIZE 32
-#define BATCH_MAX 16
+#define BATCH_MAX 96
 #define MAGIC_OF_ALL "MOSIX " /* begins that of each kind */
 /* With these, the kernel does not merge a shim with the code of a just-in-time compiler. */
 #define UNUSUAL_FLAGS (MAP_NORESERVE | MAP_STACK)
@@ -32,7 +32,8 @@
 #define OP_JMP "\xe9"
 #define OP_LEA_RCX "\x48\x8d\x0d"
 #define LOAD_SIXTH_ARGUMENT "\x4c\x8b\x4c\x24\x08" /* mov 8(%rsp), %r9 */
-#define JMP_LEN 5                                  /* that and `mov $NUMBER, %eax` are as long */
+#define LOAD_FROM_STACK "\x48\x8b\x44\x24" /* mov OFFSET(%rsp), %rax, without its last byte */
+#define JMP_LEN 5                          /* those and `mov $NUMBER, %eax` are as long */
 
 struct site {
 	uint64_t address, slot;
@@ -47,6 +48,9 @@ struct batch {
 	size_t new_start, new_end; /* of the slots that it lacks yet */
 	struct site sites[BATCH_MAX];
 	size_t count;
+	uint64_t read_at; /* of the code that was last searched, with the rest of its page */
+	size_t read_len;
+	uint8_t read[SEARCH_MAX + PAGE_SIZE];
 };
 
 int shims_peek(const struct shims *s, uint64_t address, void *ret, size_t len)
@@ -72,6 +76,13 @@ static int poke_words(pid_t tid, uint64_t address, const uint8_t *data, size_t l
 	return 0;
 }
 
+static int poke_file(const struct shims *s, uint64_t address, const void *data, size_t len)
+{
+	const int r = FAIL_POINT("ckpt/proc-mem");
+
+	return r < 0 ? r : fd_pwrite_full(s->memory, data, len, address);
+}
+
 /* With proc_mem.force_override=never, even a tracer cannot use the file for read-only pages. */
 int shims_poke(const struct shims *s, uint64_t address, const void *data, size_t len)
 {
@@ -79,9 +90,7 @@ int shims_poke(const struct shims *s, uint64_t address, const void *data, size_t
 
 	if (r < 0)
 		return r;
-	r = FAIL_POINT("ckpt/proc-mem");
-	if (r == 0)
-		r = fd_pwrite_full(s->memory, data, len, address);
+	r = poke_file(s, address, data, len);
 	return r == -EIO ? poke_words(s->pid, address, data, len) : r;
 }
 
@@ -257,7 +266,8 @@ static size_t operand_length(const uint8_t *code)
 
 /*
  * Returns the length of the instruction at @code, which has four bytes, if it is one of those that
- * load a call's arguments and work at any address: mov, movsxd, lea or xor. Otherwise returns 0.
+ * load a call's arguments and work at any address: mov, movsxd, cmov, lea, xor or cmp. Otherwise
+ * returns 0.
  */
 static size_t load_length(const uint8_t *code)
 {
@@ -267,8 +277,10 @@ static size_t load_length(const uint8_t *code)
 
 	if ((op & 0xf8) == OP_MOV_EAX && !(prefix && code[0] & 8))
 		len = sizeof(uint32_t);
-	else if (op == 0x89 || op == 0x8b || op == 0x63 || op == 0x8d || op == 0x31)
+	else if (op == 0x89 || op == 0x8b || op == 0x63 || op == 0x8d || op == 0x31 || op == 0x39)
 		len = operand_length(code + prefix + 1);
+	else if (op == 0x0f && (code[prefix + 1] & 0xf0) == 0x40 && code[prefix + 2] >= 0xc0)
+		len = 2; /* between registers */
 	return len ? prefix + 1 + len : 0;
 }
 
@@ -278,14 +290,21 @@ static bool is_prefixed(const uint8_t *code)
 	return code[-1] == 0x41;
 }
 
+int shims_call_at(const uint8_t *code)
+{
+	if (code[0] == OP_MOV_EAX && !le_get16(code + 3))
+		return le_get16(code + 1);
+	if (memcmp(code, LOAD_SIXTH_ARGUMENT, JMP_LEN) == 0)
+		return SHIM_CALL_OF_ANY;
+	return memcmp(code, LOAD_FROM_STACK, JMP_LEN - 1) == 0 ? SHIM_CALL_ON_STACK : SHIM_NO_CALL;
+}
+
 /* Returns the length of the site of the system call @call at @code, or 0 if none begins there. */
 static size_t site_length(const uint8_t *code, size_t room, int call)
 {
-	const uint8_t mov[JMP_LEN] = {OP_MOV_EAX, (uint8_t)call, (uint8_t)(call >> 8)};
-	const void *first = call == SHIM_CALL_OF_ANY ? (const void *)LOAD_SIXTH_ARGUMENT : mov;
 	size_t len = JMP_LEN, step = 1;
 
-	if (room < JMP_LEN || memcmp(code, first, JMP_LEN) != 0)
+	if (room < JMP_LEN || shims_call_at(code) != call)
 		return 0;
 	for (; step && len <= SHIM_SITE_MAX && len + SYSCALL_INSN_LEN <= room; len += step) {
 		if (code[len] == 0x0f && code[len + 1] == 0x05)
@@ -326,6 +345,8 @@ static int find_slot(const struct shims *s, struct batch *b, struct site *site)
 		uint8_t wanted[SLOT_SIZE] = {0};
 		struct packer out = packer_on(wanted, sizeof(wanted));
 
+		if (b->page[at] && memcmp(b->page + at, site->code, site->len) != 0)
+			continue;
 		site->slot = b->shim + at;
 		pack_raw(&out, site->code, site->len);
 		put_relative(&out, site->slot, OP_LEA_RCX,
@@ -372,6 +393,26 @@ static int write_jump(const struct shims *s, const struct site *site)
 	return r < 0 ? r : shims_poke(s, site->address, jump, sizeof(jump));
 }
 
+/* Writes the jumps of the first sites at once if they lie in one page. Returns how many, or 0. */
+static size_t write_near_jumps(const struct shims *s, const struct site *sites, size_t count)
+{
+	const uint64_t start = sites->address, end = (start | ~PAGE_MASK) + 1;
+	uint8_t code[PAGE_SIZE];
+	size_t n = 0, len = 0;
+
+	for (; n < count && sites[n].address >= start + len && sites[n].address + JMP_LEN <= end;
+	     n++)
+		len = sites[n].address + JMP_LEN - start;
+	if (n < 2 || shims_peek(s, start, code, len) < 0)
+		return 0;
+	for (const struct site *site = sites; site < sites + n; site++) {
+		struct packer out = packer_on(code + (site->address - start), JMP_LEN);
+
+		put_relative(&out, site->address, OP_JMP, site->slot);
+	}
+	return poke_file(s, start, code, len) == 0 ? n : 0;
+}
+
 static int first_error(int a, int b)
 {
 	return b < 0 && (a == 0 || a == -ENOEXEC) ? b : a;
@@ -385,8 +426,11 @@ static int write_batch(const struct shims *s, struct batch *b)
 
 	if (r < 0)
 		b->count = 0;
-	for (size_t i = 0; i < b->count; i++)
-		r = first_error(r, write_jump(s, &b->sites[i]));
+	for (size_t i = 0, n; i < b->count; i += MAX(n, 1)) {
+		n = write_near_jumps(s, b->sites + i, b->count - i);
+		if (!n)
+			r = first_error(r, write_jump(s, &b->sites[i]));
+	}
 	if (b->count && s->kind->leads_threads)
 		r = first_error(r, tasks_each_thread_of(s->pid, lead_to_slot, b));
 	b->shim = b->count = b->new_start = b->new_end = 0;
@@ -411,17 +455,31 @@ static int add_site(struct shims *s, struct batch *b, struct site site)
 	return r;
 }
 
+/* Returns NULL if the code cannot be read. The next search often lies in the same page. */
+static const uint8_t *read_code(const struct shims *s, struct batch *b,
+				const struct shim_search *search)
+{
+	const uint64_t end = search->address + search->size;
+
+	if (!search->address || !search->size || search->size > SEARCH_MAX)
+		return NULL;
+	if (search->address < b->read_at || end > b->read_at + b->read_len) {
+		b->read_at = search->address;
+		b->read_len = roundup(end, PAGE_SIZE) - b->read_at;
+		if (shims_peek(s, b->read_at, b->read, b->read_len) < 0)
+			b->read_len = 0;
+	}
+	return b->read_len ? b->read + (search->address - b->read_at) : NULL;
+}
+
 static int add_sites(struct shims *s, struct batch *b, const struct shim_search *search)
 {
-	const int first = search->call == SHIM_CALL_OF_ANY ? LOAD_SIXTH_ARGUMENT[0] : OP_MOV_EAX;
-	uint8_t code[SEARCH_MAX];
-	const uint8_t *end = code + MIN(search->size, sizeof(code));
+	const uint8_t *code = read_code(s, b, search);
 	int r = -ENOEXEC;
 
-	if (!search->address || search->size > sizeof(code) ||
-	    shims_peek(s, search->address, code, search->size) < 0)
+	if (!code)
 		return r;
-	for (const uint8_t *at = code; (at = memchr(at, first, (size_t)(end - at))); at++) {
+	for (const uint8_t *at = code, *end = code + search->size; at < end; at++) {
 		struct site site = {.address = search->address + (uint64_t)(at - code),
 				    .len = site_length(at, (size_t)(end - at), search->call)};
 

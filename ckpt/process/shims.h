@@ -20,8 +20,10 @@
 #define SHIMS_MAX 8
 #define SHIM_FUNCTIONS_MAX 9
 #define SHIM_MAGIC_LEN 16
-#define SHIM_SITE_MAX 20      /* bytes before the `syscall` */
-#define SHIM_CALL_OF_ANY (-1) /* stands for the site in glibc's syscall() */
+#define SHIM_SITE_MAX 20        /* bytes before the `syscall` */
+#define SHIM_CALL_OF_ANY (-1)   /* stands for the site in glibc's syscall() */
+#define SHIM_CALL_ON_STACK (-2) /* and this for one that takes the number from the stack */
+#define SHIM_NO_CALL (-3)
 
 /* All places are counted from the shim's start. */
 struct shim_kind {
@@ -87,6 +89,8 @@ int shims_adopt(struct shims *s, uint64_t address);
 int shims_patch(struct shims *s, const struct shim_search *list, size_t count);
 /* Likewise for these functions, if the process has glibc. */
 int shims_patch_glibc(struct shims *s, struct shim_functions *f);
+/* Returns the call of a site that begins with the five bytes at @code, or SHIM_NO_CALL. */
+int shims_call_at(const uint8_t *code);
 /* Returns the start of the site of @call whose `syscall` ends at @end, or 0 if there is none. */
 uint64_t shims_find_site(const struct shims *s, uint64_t end, int call);
 
