@@ -245,8 +245,11 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Resizes two adjacent mappings with one *mremap*(2)
 :  The call fails with EFAULT if a move lay between their creation, as it does after *fork*(2).
 |  Has a signal handler without SA_RESTART
-:  In rare cases, *kill*(2) fails with EINTR. Away, so can *flock*(2), *mmap*(2), *stat*(2) and calls on sockets.
-   Use *--no-tether*.
+:  Away, *connect*(2), *sendto*(2), *sendmsg*(2) and *fallocate*(2) can fail with EINTR although they would not have
+   waited. That is rare. At home, so can *kill*(2) for a process outside the job. Use *--no-tether*.
+|  Has such a handler, and is linked statically or without glibc
+:  Away, *kill*(2), *flock*(2), *mmap*(2), *stat*(2), other calls on sockets, and calls on an output file can fail so too.
+   With glibc 2.40 or older, so can *fsync*(2) and *pwrite*(2) on an output file, once the program has had threads.
 |  Opens _/dev/tty_ under script, tmux or expect
 :  After a move or restore, only the first process on that terminal can. The others lose job control.
 |  Runs a debugger or a 32-bit program

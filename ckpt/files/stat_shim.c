@@ -11,6 +11,7 @@
 #include <sys/syscall.h>
 #include <sys/user.h>
 
+#include "ckpt/files/repeat_shim.h"
 #include "ckpt/process/inject.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -20,7 +21,7 @@
 #include "common/mfs/disk_marks.h"
 #include "common/system/proc.h"
 
-#define ENTRIES_MAX ((STAT_SHIM_SIZE - STAT_SHIM_TABLE) / ENTRY_SIZE - 1)
+#define ENTRIES_MAX ((STAT_SHIM_REPEATS - STAT_SHIM_TABLE) / ENTRY_SIZE - 1)
 #define ENTRIES_AT_ONCE 64
 #define DISKS_AHEAD 256
 #define NEAR_BYTES 256
@@ -39,6 +40,8 @@ static_assert(sizeof(struct entry) == ENTRY_SIZE &&
 		      offsetof(struct entry, flip) == ENTRY_FLIP &&
 		      offsetof(struct entry, is_valid) == ENTRY_IS_VALID,
 	      "as in stat_shim_code.S");
+
+static_assert(STAT_SHIM_REPEATS + REPEAT_SHIM_SIZE == STAT_SHIM_SIZE, "one mapping holds both");
 
 extern const uint8_t stat_shim_code[STAT_SHIM_SLOTS];
 
@@ -173,6 +176,21 @@ void stat_view_translate(const struct stat_view *v, dev_t *dev, uint64_t *inode,
 
 /* ------------------------------------------------------------------ calls */
 
+/*
+ * A repeat shim shares the mapping, because another one would slow each start of a program. It also
+ * gets the site in syscall(), and passes on the calls that are ours.
+ */
+static void add_repeats(const struct shims *s)
+{
+	const uint64_t shim = shims_find_near(s, s->glibc_code), page = shim + STAT_SHIM_REPEATS;
+	const struct entry none[2] = {0};
+	struct entry found[2]; /* the end of the table, and the start of the page */
+
+	if (shim && shims_peek(s, page - ENTRY_SIZE, found, sizeof(found)) == 0 &&
+	    memcmp(found, none, sizeof(none)) == 0)
+		(void)repeat_shim_add(s, page, shim + STAT_SHIM_CODE);
+}
+
 int stat_shim_patch_glibc(struct shims *s)
 {
 	/* Programs that were built with a glibc before 2.33 call those with underscores. */
@@ -182,14 +200,19 @@ int stat_shim_patch_glibc(struct shims *s)
 			 {"fstatat", SYS_newfstatat},
 			 {"statx", SYS_statx},
 			 {"getdents64", SYS_getdents64},
-			 {"syscall", SHIM_CALL_OF_ANY},
 			 {"__xstat", SYS_stat},
 			 {"__lxstat", SYS_lstat},
 			 {"__fxstat", SYS_fstat},
 			 {"__fxstatat", SYS_newfstatat}},
 	};
+	static struct shim_functions any = {FUNCTION_START,
+					    .list = {{"syscall", SHIM_CALL_OF_ANY}}};
 	const int r = shims_patch_glibc(s, &functions);
 
+	if (s->harm == 0 && r != -EIO) {
+		add_repeats(s);
+		(void)shims_patch_glibc(s, &any); /* unless the repeat shim has taken that site */
+	}
 	/* The tether holds the calls of a site that is unknown, out of reach, or in such a process.
 	 */
 	return r == -ENOEXEC || r == -ENOSPC || r == -ENOTSUP ? 0 : r;
@@ -250,6 +273,8 @@ int stat_shim_add(pid_t pid, struct call_site site, const struct stat_view *v)
 		renew_code(&s, s.list[i]);
 		r = stat_shim_update(&s, s.list[i], v);
 	}
+	if (r == 0 && s.harm == 0 && stat_view_is_translated(v))
+		add_repeats(&s); /* for the shim of an older release */
 	return s.harm < 0 ? s.harm : -r;
 }
 
@@ -337,7 +362,7 @@ static void reset_shim(const struct shims *s, uint64_t shim)
 	struct entry e;
 
 	(void)shims_poke(s, shim + STAT_SHIM_TOKEN, &token, sizeof(token));
-	for (uint64_t at = shim + STAT_SHIM_TABLE; at < shim + STAT_SHIM_SIZE; at += sizeof(e))
+	for (uint64_t at = shim + STAT_SHIM_TABLE; at < shim + STAT_SHIM_REPEATS; at += sizeof(e))
 		if (shims_peek(s, at, &e, sizeof(e)) < 0 || !e.is_valid ||
 		    shims_poke(s, at, &none, sizeof(none)) < 0)
 			return;

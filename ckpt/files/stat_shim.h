@@ -52,8 +52,9 @@ bool stat_view_is_away(const struct stat_view *v);
 void stat_view_translate(const struct stat_view *v, dev_t *dev, uint64_t *inode, uint32_t block);
 
 /*
- * Patches the calls of glibc that are not patched yet, as far as their form allows. No thread of
- * the process may run. Returns 0 or a negative errno.
+ * Patches the calls of glibc that are not patched yet, as far as their form allows, and adds a
+ * repeat shim (ckpt/files/repeat_shim.h). No thread of the process may run. Returns 0 or a
+ * negative errno.
  */
 int stat_shim_patch_glibc(struct shims *s);
 /* Likewise for the calls of fstat() and fstatat() around @site, which the linker keeps together. */

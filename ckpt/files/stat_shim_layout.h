@@ -12,7 +12,8 @@
 #define STAT_SHIM_CALL_END 130 /* behind the instruction that makes the call */
 #define STAT_SHIM_ADDITION 900 /* release 0.7.0 has zeroes from here to the slots */
 #define STAT_SHIM_SLOTS 1024
-#define STAT_SHIM_TABLE 4096 /* it is the same for all nodes, and grows until a restore */
+#define STAT_SHIM_TABLE 4096      /* it is the same for all nodes, and grows until a restore */
+#define STAT_SHIM_REPEATS 0x10000 /* a repeat shim; in release 0.9.0, the table goes on */
 #define STAT_SHIM_SIZE 0x11000
 
 /*

@@ -1,9 +1,10 @@
 #!/bin/bash
 # Checks the tether (doc/tether.md): "this machine" is home for a job on any node.
-# everyday: home's loopback, unix sockets and processes from another node; crashes while a call is held
-# campaign: a cut link while a call is held
+# everyday: home's loopback, unix sockets and processes from another node; crashes and signals while a call is held
+# campaign: a cut link while a call is held; a repeat shim for an older process
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
+. "${0%/*}/family.sh"
 lab_need 2
 needs_fail_points
 unbalanced
@@ -367,6 +368,29 @@ takes_at_once() {
 	)" FF
 }
 try "a real-time thread takes the held calls" takes_at_once
+
+lab push n1 "$test_dir/../payload/held_calls.c" /srv/held_calls.c
+on_exit 'lab sh n1 rm -f /srv/held_calls /srv/held_calls.c'
+try "the program that makes held calls is built" \
+	lab sh n1 gcc -O2 -D_GNU_SOURCE -pthread -fexceptions -o /srv/held_calls /srv/held_calls.c
+uninterrupted() { assert_eq "$(family <<<"$1" | grep -v '^mosix-run: ')" "done"; } # SCRIPT
+try "a signal ends only the calls that wait, and threads can be cancelled" uninterrupted 'mosix-run -L -n n2 /srv/held_calls'
+# shellcheck disable=SC2016
+try "... also after a move" uninterrupted 'mosix-run -n n1 /srv/held_calls later & await ready
+	until mosixctl migrate $! n2 >/dev/null 2>&1; do kill -0 $!; done; : >go; wait $!'
+# shellcheck disable=SC2016
+try "... and in the child of a family" uninterrupted 'program far <<<"/srv/held_calls; [ \$(where) = away ]"
+	: | mosix-run --spread --on n2 --send far sh -c "far; exit"'
+# The fail point leaves a process with only a stat shim, as in the checkpoint of an older release.
+gets_shim_later() {
+	trap 'lab sh n2 rm -rf /run/mosix-fail' EXIT
+	test_number ckpt.repeat error n2
+	test_number ckpt.proc-mem error n3
+	# shellcheck disable=SC2016
+	uninterrupted 'mosix-run -n n2 /srv/held_calls later & await ready
+		until mosixctl migrate $! n3 >/dev/null 2>&1; do kill -0 $!; done; : >go; wait $!'
+}
+! campaign || try "... and if it gets its shim in a later move, from a tracer" gets_shim_later
 
 own_address() {
 	assert_eq "$(script <<-'SH'

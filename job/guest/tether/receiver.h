@@ -2,7 +2,8 @@
 /*
  * Takes the calls that the tether holds from the kernel. Until a call is taken, a signal makes it
  * fail with EINTR, and on a busy node the job's children would run, and end, before the guest does.
- * So a real-time thread takes each call at once, and queues it for the event loop.
+ * So a real-time thread takes each call at once, and queues it for the event loop. That matters for
+ * the calls that no shim repeats (doc/tether.md, "Signals").
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_RECEIVER_H
 #define MOSIX_JOB_GUEST_TETHER_RECEIVER_H

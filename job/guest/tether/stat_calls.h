@@ -7,7 +7,8 @@
  *   The call's site is patched if its form allows that and all other threads are idle, so that it
  *   is not held again.
  * - glibc's loader calls set_tid_address() before the program can handle a signal or start a
- *   thread. All calls of glibc are patched then, and a Python in a child gets mosix-far.so.
+ *   thread. All calls of glibc are patched then, also for ckpt/files/repeat_shim.h, and a Python
+ *   in a child gets mosix-far.so.
  * - A shim gets the answers to its questions, and this node's token if it has another.
  *
  * If the process can get no shim, or its shim cannot be written, the call waits until that
