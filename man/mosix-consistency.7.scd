@@ -77,6 +77,11 @@ instead of 0.
 Both *flock*(2) and *fcntl*(2) locks on files exclude processes on all nodes. A lock on a directory holds
 only on one node, so a job comes home to take one.
 
+Locks move with their job, even while others wait for them. The exception is a POSIX write lock, as of *lockf*(3). It
+cannot leave home while another program has the file open. It cannot come home while a program there has the file open,
+or while another job has locked a part of it. Nor can an open file description lock, unless its descriptor can both
+read and write. So a job that needs its home under such a lock may wait for good; use *flock*(2), or *mosix-run -h*.
+
 A client loses its locks if its connection is broken for a minute, or if *mosix-mfsd* dies. It then takes them again.
 If another process holds one by then, all further operations on that open file fail with "Input/output error".
 *mosix-run* warns of every lost lock, because another process may have come and gone. For detached jobs and other

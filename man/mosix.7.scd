@@ -280,7 +280,8 @@ most obstacles beforehand. These are the common ones:
 
 - a connection to another machine, unless the job has *--net*;
 - a device, or an inherited descriptor that cannot travel (DESCRIPTORS in *mosix-run*(1));
-- a named pipe, a deleted file, a writable mapping or a write-locked file that another program uses too;
+- a named pipe, a deleted file or a writable mapping that another program uses too;
+- a POSIX write lock, as of *lockf*(3), on a file that another program uses too (LOCKS in *mosix-consistency*(7));
 - a deleted directory, a deleted file above 1 GiB, or a file that was rotated;
 - a terminal that the job has made, until its other end has been opened, and while Ctrl-S stops it;
 - a debugger, or namespaces of the job's own.

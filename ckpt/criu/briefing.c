@@ -103,6 +103,17 @@ void briefing_add_lent(struct briefing *b, const struct lent_file *file)
 		b->file->lent[b->file->lent_count++] = *file;
 }
 
+void briefing_add_alias(struct briefing *b, struct mount_alias alias)
+{
+	struct briefing_file *f = b->file;
+
+	for (uint32_t i = 0; i < f->alias_count; i++)
+		if (f->aliases[i].foreign == alias.foreign)
+			return;
+	if (f->alias_count < BRIEFING_ALIASES_MAX)
+		f->aliases[f->alias_count++] = alias;
+}
+
 void briefing_limit_processes(struct briefing *b, uint64_t max_processes)
 {
 	b->file->max_processes = max_processes;

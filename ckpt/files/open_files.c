@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ckpt/files/adopted_files.h"
 #include "ckpt/files/file_places.h"
 #include "ckpt/files/former_init.h"
 #include "ckpt/files/later_mounts.h"
@@ -74,6 +75,16 @@ static struct home_mount *mount_by_id(const struct home_mounts *m, uint64_t id)
 		if (m->list[i].id == id)
 			return &m->list[i];
 	return NULL;
+}
+
+/* Returns the id of the job's mount that has the file, or that an adopted file counts as lying on.
+ */
+static uint64_t find_mount_id(const struct open_files_job *job, const struct home_mounts *m,
+			      const struct statx *st)
+{
+	return mount_table_by_id(&m->of_job, st->stx_mnt_id)
+		       ? st->stx_mnt_id
+		       : adopted_file_find(job->cgroup, st).mount;
 }
 
 static int read_mount_ids(pid_t init, struct home_mounts *mounts)
@@ -150,13 +161,17 @@ static int add_place(struct record *rec, struct holding *h)
 	struct home_mount *mount;
 	struct held_file held;
 	struct statx st;
+	uint64_t id;
 
 	if (!file_places_stat(h, &st))
 		return 0;
 	held = (struct held_file){file_inode(st.stx_ino), file_dev(&st), file_mark(&st),
 				  (uint16_t)holding_access(h)};
 	briefing_add_held(rec->job->briefing, &held);
-	mount = mount_by_id(rec->mounts, st.stx_mnt_id);
+	id = find_mount_id(rec->job, rec->mounts, &st);
+	if (id != st.stx_mnt_id)
+		briefing_add_alias(rec->job->briefing, (struct mount_alias){st.stx_mnt_id, id});
+	mount = mount_by_id(rec->mounts, id);
 	if (!st.stx_nlink || !mount)
 		return 0;
 	if (ARRAY_RESERVE(f->places, rec->places_size, f->n_places + 1) < 0 ||
@@ -300,9 +315,10 @@ static bool is_on_recorded_device(const struct comparison *c, const struct statx
 				  struct details d)
 {
 	const struct home_mount *m = recorded_mount(&c->mounts, c->extra, d);
+	const uint64_t id = find_mount_id(c->job, &c->mounts, st);
 	uint16_t mark;
 
-	if (!m || m->id != later_mounts_holder(&c->mounts.of_job, st->stx_mnt_id))
+	if (!m || m->id != later_mounts_holder(&c->mounts.of_job, id))
 		return false;
 	mark = file_mark(st) ^ m->mark;
 	/* A reboot since the checkpoint may have renumbered the devices. */

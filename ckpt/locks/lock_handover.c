@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <linux/kcmp.h>
@@ -15,6 +16,7 @@
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
+#include "ckpt/locks/adoption.h"
 #include "ckpt/locks/descriptor_locks.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
@@ -60,6 +62,9 @@ static int explain_refusal(const char *name, pid_t inner, const char *verb, int 
 	if (r == -EBUSY)
 		why = "the file is also open elsewhere, perhaps in a program that waits for the "
 		      "lock";
+	else if (r == -EMEDIUMTYPE)
+		why = "the file is also open elsewhere, and the server has opened it in another "
+		      "way";
 	else if (r == -EPERM)
 		why = "the file belongs to another user, or to the system";
 	else if (r == -EOPNOTSUPP)
@@ -319,6 +324,23 @@ int lock_handover_offer(struct snapshot *s, Worker__Extra *extra, struct lock_of
 
 /* ------------------------------------------------------------------ the destination */
 
+void lock_loans_done(struct lock_loans *l)
+{
+	for (size_t i = 0; i < l->count; i++)
+		fd_close(l->descriptions[i]);
+	free(steal_ptr(l->descriptions));
+	l->count = 0;
+}
+
+/* Returns the description that the job adopts for the offer at @index, or -1. */
+static int find_description(const struct lock_loans *l, const Worker__Extra *extra, size_t index)
+{
+	const Worker__LockOffer *o = extra->lock_offers[index];
+	const size_t first = o->has_ticket ? index : o->same_as;
+
+	return first < l->count ? l->descriptions[first] : -1;
+}
+
 static int parse_offer(const Worker__LockOffer *o, struct mfs_join *ret)
 {
 	if (o->ticket.len != sizeof(ret->ticket) || o->n_ranges % 3 ||
@@ -348,7 +370,36 @@ int lock_handover_add_to_image(int images, const Worker__Extra *extra)
 	return r < 0 ? r : images_write(images, LOCKS_IMAGE, more, more_len);
 }
 
-int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *connection,
+/* A descriptor can have only one description, and a POSIX lock belongs to none. */
+static bool can_adopt(const Worker__Extra *extra, const Worker__LockOffer *o)
+{
+	for (size_t i = 0; i < extra->n_lock_offers; i++) {
+		const Worker__LockOffer *other = extra->lock_offers[i];
+
+		if (other != o && other->pid == o->pid && other->fd == o->fd)
+			return false;
+	}
+	return o->kind == LOCK_KIND_FLOCK || o->kind == LOCK_KIND_OFD;
+}
+
+/* Gets the description for the offer at @index. Returns false if the server does not give it. */
+static bool ask_for_description(struct lock_loans *l, size_t index, const struct mfs_join *locks)
+{
+	const struct mfs_locks_request rq = {.kind = MFS_LOCKS_SHARE, .locks = *locks};
+	struct mfs_locks_reply reply;
+
+	if (ARRAY_RESERVE(l->descriptions, l->size, index + 1) < 0)
+		return false;
+	while (l->count <= index)
+		l->descriptions[l->count++] = -1;
+	return fd_write_full(l->connection, &rq, sizeof(rq)) >= 0 &&
+	       fd_wait(l->connection, POLLIN, SERVER_MS) >= 0 &&
+	       unix_receive_fd(l->connection, &reply, sizeof(reply), &l->descriptions[index],
+			       MSG_WAITALL) == sizeof(reply) &&
+	       l->descriptions[index] >= 0;
+}
+
+int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, struct lock_loans *loans,
 			 struct err *e)
 {
 	struct mfs_locks_request rq = {.kind = MFS_LOCKS_BORROW, .guest = guest, .uid = uid};
@@ -361,10 +412,13 @@ int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *conn
 		if (o->has_ticket) {
 			r = parse_offer(o, &rq.locks);
 			if (r == 0)
-				r = ask_server(connection, &rq, -1, &unused);
+				r = ask_server(&loans->connection, &rq, -1, &unused);
 		} else if (o->same_as >= i || extra->lock_offers[o->same_as]->kind != BORROWED) {
 			continue;
 		}
+		if ((r == -EBUSY || r == -EPERM || r == -EOPNOTSUPP) && can_adopt(extra, o) &&
+		    ask_for_description(loans, i, &rq.locks))
+			continue;
 		if (r == 0)
 			o->kind = BORROWED;
 		else if (r != -ENOLCK)
@@ -373,18 +427,27 @@ int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *conn
 	return 0;
 }
 
+struct arrival {
+	const char *cgroup;
+	const Worker__Extra *extra;
+	const struct lock_loans *loans;
+	struct err *e;
+};
+
 /* A record lock becomes a marker, which tells mosix-mfs the owner (MFS_LOCK_MARKER). */
 static int edit_lock(ProtobufCMessage *m, void *arg)
 {
 	Image__FileLock *lock = (Image__FileLock *)m;
-	const Worker__Extra *extra = arg;
+	const struct arrival *a = arg;
+	const Worker__Extra *extra = a->extra;
 
 	for (size_t i = 0; i < extra->n_lock_offers; i++) {
 		const Worker__LockOffer *o = extra->lock_offers[i];
 
 		if (o->pid != lock->pid || o->fd != lock->fd || o->kind != lock->flag)
 			continue;
-		if (o->kind == LOCK_KIND_FLOCK || !o->has_ticket)
+		if (o->kind == LOCK_KIND_FLOCK || !o->has_ticket ||
+		    find_description(a->loans, extra, i) >= 0)
 			lock->pid = 0; /* no process takes it */
 		lock->start = MFS_LOCK_MARKER + (int64_t)i;
 		lock->len = 1;
@@ -393,54 +456,97 @@ static int edit_lock(ProtobufCMessage *m, void *arg)
 	return 0;
 }
 
-int lock_handover_edit_image(int images, const Worker__Extra *extra)
+int lock_handover_edit_image(int images, const Worker__Extra *extra, const struct lock_loans *loans)
 {
 	if (!extra->n_lock_offers)
 		return 0;
 	if (extra->n_lock_offers > MFS_LOCK_MARKERS)
 		return -E2BIG;
 	return image_edit(images, LOCKS_IMAGE, IMAGE_MAGIC_FILE_LOCKS,
-			  &image__file_lock__descriptor, edit_lock, (void *)(uintptr_t)extra);
+			  &image__file_lock__descriptor, edit_lock,
+			  &(struct arrival){.extra = extra, .loans = loans});
 }
 
-static int join_offer(pid_t pid, const Worker__LockOffer *o, size_t index)
+/* Calls @fn for each offer, with the process that has it, until it returns a negative errno. */
+static int each_offer(const struct arrival *a, int (*fn)(const struct arrival *, pid_t, size_t))
 {
-	_cleanup_fd_ int copy = tasks_copy_fd(pid, o->fd);
-	struct mfs_join j;
-	const int r = copy < 0 ? copy : parse_offer(o, &j);
+	_cleanup_free_ pid_t *pids = NULL;
+	const int n = tasks_list(a->cgroup, &pids);
+	size_t found = 0;
+	pid_t inner;
 
+	for (int i = 0; i < n; i++) {
+		if (proc_ns_pid(pids[i], &inner) < 0)
+			continue;
+		for (size_t k = 0; k < a->extra->n_lock_offers; k++) {
+			const Worker__LockOffer *o = a->extra->lock_offers[k];
+			const int r = o->pid == inner ? fn(a, pids[i], k) : 0;
+
+			if (r == -EMEDIUMTYPE)
+				return explain_refusal(descriptor_name(pids[i], o->fd).s, inner,
+						       "come", r, a->e);
+			if (r < 0)
+				return err_sys(a->e, r, "cannot give process %d its lock on %s",
+					       (int)inner, descriptor_name(pids[i], o->fd).s);
+			found += o->pid == inner;
+		}
+	}
+	if (found != a->extra->n_lock_offers)
+		return err_set(a->e, -ESRCH, "a process that holds a lock was not restored");
+	return 0;
+}
+
+/* The server reads and writes through the description of a flock, but not through an owner's. */
+static int prepare_description(const struct arrival *a, pid_t pid, size_t index)
+{
+	const Worker__LockOffer *o = a->extra->lock_offers[index];
+	const int description = find_description(a->loans, a->extra, index);
+
+	if (description < 0)
+		return 0;
+	return adoption_prepare(a->cgroup, pid, o->fd, description, o->kind == LOCK_KIND_FLOCK);
+}
+
+static int adopt_description(const struct arrival *a, pid_t pid, size_t index)
+{
+	const int description = find_description(a->loans, a->extra, index);
+
+	return description < 0
+		       ? 0
+		       : adoption_replace(pid, a->extra->lock_offers[index]->fd, description);
+}
+
+int lock_handover_adopt(const char *cgroup, const Worker__Extra *extra,
+			const struct lock_loans *loans, struct err *e)
+{
+	const struct arrival a = {cgroup, extra, loans, e};
+	const int r = each_offer(&a, prepare_description);
+
+	return r < 0 ? r : each_offer(&a, adopt_description);
+}
+
+static int join_offer(const struct arrival *a, pid_t pid, size_t index)
+{
+	const Worker__LockOffer *o = a->extra->lock_offers[index];
+	_cleanup_fd_ int copy = -1;
+	struct mfs_join j;
+	int r;
+
+	if (!o->has_ticket || o->kind == BORROWED ||
+	    find_description(a->loans, a->extra, index) >= 0)
+		return 0;
+	copy = tasks_copy_fd(pid, o->fd);
+	r = copy < 0 ? copy : parse_offer(o, &j);
 	if (r < 0)
 		return r;
 	j.marker = (uint32_t)index;
 	return ioctl(copy, MFS_IOC_JOIN, &j) < 0 ? -errno : 0;
 }
 
-int lock_handover_join(const char *cgroup, const Worker__Extra *extra, struct err *e)
+int lock_handover_join(const char *cgroup, const Worker__Extra *extra,
+		       const struct lock_loans *loans, struct err *e)
 {
-	_cleanup_free_ pid_t *pids = NULL;
-	size_t joined = 0;
-	pid_t inner;
-	int n, r;
-
-	if (!extra->n_lock_offers)
-		return 0;
-	n = tasks_list(cgroup, &pids);
-	for (int i = 0; i < n; i++) {
-		if (proc_ns_pid(pids[i], &inner) < 0)
-			continue;
-		for (size_t k = 0; k < extra->n_lock_offers; k++) {
-			const Worker__LockOffer *o = extra->lock_offers[k];
-
-			if (o->pid != inner)
-				continue;
-			r = o->has_ticket && o->kind != BORROWED ? join_offer(pids[i], o, k) : 0;
-			if (r < 0)
-				return err_sys(e, r, "cannot give process %d its lock on %s",
-					       (int)inner, descriptor_name(pids[i], o->fd).s);
-			joined++;
-		}
-	}
-	if (joined != extra->n_lock_offers)
-		return err_set(e, -ESRCH, "a process that holds a lock was not restored");
-	return 0;
+	return extra->n_lock_offers
+		       ? each_offer(&(struct arrival){cgroup, extra, loans, e}, join_offer)
+		       : 0;
 }

@@ -2,8 +2,8 @@
 /*
  * Hands a job's write locks from its old copy to the new one, so that they are never free
  * (doc/files.md). The source's worker offers them at the file's server. At the destination criu
- * would wait for the old copy. So the worker joins the offers instead, or borrows the locks at
- * home.
+ * would wait for the old copy. So the worker joins the offers instead. At home it borrows the locks
+ * or, if the server cannot free them, has the job adopt their description (adoption.h).
  */
 #ifndef MOSIX_CKPT_LOCKS_LOCK_HANDOVER_H
 #define MOSIX_CKPT_LOCKS_LOCK_HANDOVER_H
@@ -24,6 +24,13 @@ struct lock_offers {
 	struct err refusal; /* why a lock cannot leave, or empty */
 };
 
+/* What a worker at home has got from the server. The caller sets the first member. */
+struct lock_loans {
+	int connection;    /* at first -1; the caller closes it */
+	int *descriptions; /* to adopt, or -1, by the index of their offers */
+	size_t count, size;
+};
+
 /* Adds a lock that criu may not save to the Worker__Extra @arg. Returns 0 or -ENOMEM. */
 int lock_handover_list(void *arg, const Image__FileLock *lock);
 /*
@@ -35,14 +42,23 @@ int lock_handover_offer(struct snapshot *s, Worker__Extra *extra, struct lock_of
 int lock_handover_add_to_image(int images, const Worker__Extra *extra);
 /*
  * At home: has the server free the locks on its files for criu, a descendant of @guest, and notes
- * that in @extra. The server takes them back if *@connection, at first -1, ends without
+ * that in @extra. The server takes them back if the connection of @loans ends without
  * MFS_LOCKS_KEEP. Returns 0, or a negative errno with a message in @e.
  */
-int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, int *connection,
+int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, struct lock_loans *loans,
 			 struct err *e);
 /* Keeps criu from taking the other offered locks. Call it after lock_handover_add_to_image(). */
-int lock_handover_edit_image(int images, const Worker__Extra *extra);
-/* Gives the restored job its locks. Returns 0, or a negative errno with a message in @e. */
-int lock_handover_join(const char *cgroup, const Worker__Extra *extra, struct err *e);
+int lock_handover_edit_image(int images, const Worker__Extra *extra,
+			     const struct lock_loans *loans);
+/*
+ * These give the restored job those locks, and return 0 or a negative errno with a message in @e.
+ * Call the first inside thread_stops_call(). It ends the POSIX locks on the adopted files.
+ */
+int lock_handover_adopt(const char *cgroup, const Worker__Extra *extra,
+			const struct lock_loans *loans, struct err *e);
+int lock_handover_join(const char *cgroup, const Worker__Extra *extra,
+		       const struct lock_loans *loans, struct err *e);
+/* Closes the descriptions, which would keep the locks after the job has closed its files. */
+void lock_loans_done(struct lock_loans *l);
 
 #endif

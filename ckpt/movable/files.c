@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <linux/magic.h>
 
+#include "ckpt/files/adopted_files.h"
 #include "ckpt/files/later_mounts.h"
 #include "ckpt/files/user_rights.h"
 #include "ckpt/process/tasks.h"
@@ -81,6 +82,16 @@ static bool has_become_lent(struct holding *h, const struct statx *now)
 	       !(holding_stat(h, &before) && holding_find_lent(h, &before));
 }
 
+static bool is_on_own_mount(const struct look *l, const struct statx *st)
+{
+	struct adopted_file adopted;
+
+	if (mount_table_by_id(&l->mounts, st->stx_mnt_id))
+		return true;
+	adopted = adopted_file_find(l->job->cgroup, st);
+	return adopted.has_name && mount_table_by_id(&l->mounts, adopted.mount);
+}
+
 /* Returns -ESRCH if the process no longer holds the file. */
 static int check_path(struct look *l, struct holding *h, const char *name)
 {
@@ -96,7 +107,7 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 	if (S_ISBLK(st.stx_mode) ||
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
 		look_report(l, RESOURCE_DEVICE, h, NULL);
-	else if (!is_terminal(&st) && !mount_table_by_id(&l->mounts, st.stx_mnt_id))
+	else if (!is_terminal(&st) && !is_on_own_mount(l, &st))
 		look_report(l, RESOURCE_FOREIGN_MOUNT, h, NULL);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)
 		look_report(l, RESOURCE_LARGE_DELETED, h, NULL);

@@ -38,7 +38,7 @@ static bool is_served_here(const struct look *l, const char *name)
 	return l->job->is_at_home && look_is_of_home(l, name) && !path_is_within(name, "/proc");
 }
 
-/* With a second open file description, the lock could not come home (mfsfuse/server/locks/). */
+/* A process's POSIX locks are listed for each description, but can only be handed over as one. */
 static bool is_open_twice(struct snapshot *s, const struct holding *own, const struct statx *file)
 {
 	struct statx st;
@@ -68,7 +68,7 @@ static const char *find_flaw(struct look *l, struct holding *h,
 		return "which has a POSIX lock and belongs to another user";
 	if (locks->held & (locks->held - 1))
 		return "with several kinds of lock";
-	if (is_open_twice(l->snapshot, h, &st))
+	if (locks->held & LOCK_KIND_POSIX && is_open_twice(l->snapshot, h, &st))
 		return "which it has open twice";
 	if (locks->remote ? !remote_locks_can_offer(h->pid, h->number)
 			  : stat(MFS_LOCKS_SOCK, &(struct stat){0}) < 0)

@@ -19,12 +19,13 @@
  * The environment variable with the path of the file. A new layout needs a new variable name,
  * because an upgrade can replace the libraries under a running worker.
  */
-#define BRIEFING_ENV "MOSIX_BRIEFING"
+#define BRIEFING_ENV "MOSIX_BRIEFING_2"
 /* The descriptor with which tar gets the directory to pack or to fill. */
 #define BRIEFING_TAR_DIRECTORY 3
 /* The file is sparse, so these limits cost no memory. */
 #define BRIEFING_GROUPS_MAX 65536
 #define BRIEFING_HELD_MAX (1u << 20)
+#define BRIEFING_ALIASES_MAX 128
 
 enum briefing_report {
 	BRIEFING_LOADED = 1,       /* criu has loaded the library */
@@ -48,6 +49,11 @@ struct held_file {
 	dev_t dev; /* 0 if only the mark is known */
 	uint16_t mark;
 	uint16_t access; /* R_OK and W_OK; 0 for a working directory or O_PATH */
+};
+
+/* A dump takes the files on a foreign mount for files on the job's own (adopted_files.h). */
+struct mount_alias {
+	uint64_t foreign, own;
 };
 
 struct briefing_file {
@@ -74,6 +80,8 @@ struct briefing_file {
 	uint64_t max_processes; /* as in struct namespace_owner */
 	uint32_t lent_count;
 	struct lent_file lent[LENT_MAX];
+	uint32_t alias_count;
+	struct mount_alias aliases[BRIEFING_ALIASES_MAX];
 };
 
 static inline int held_compare(const void *first, const void *second)

@@ -46,6 +46,16 @@ static bool edit_mount(const char *line, FILE *out)
 	return true;
 }
 
+static unsigned long resolve_alias(unsigned long id)
+{
+	const struct briefing_file *b = briefed_file();
+
+	for (uint32_t i = 0; i < b->alias_count; i++)
+		if (b->aliases[i].foreign == id)
+			return b->aliases[i].own;
+	return id;
+}
+
 static bool edit_descriptor(const char *line, FILE *out)
 {
 	const struct hidden *h;
@@ -53,7 +63,7 @@ static bool edit_descriptor(const char *line, FILE *out)
 
 	if (strncmp(line, MOUNT_FIELD, strlen(MOUNT_FIELD)) != 0)
 		return fprintf(out, "%s\n", line) > 0;
-	id = strtoul(line + strlen(MOUNT_FIELD), NULL, 10);
+	id = resolve_alias(strtoul(line + strlen(MOUNT_FIELD), NULL, 10));
 	for (size_t steps = 0; steps < hidden_count && (h = find_hidden(id)); steps++)
 		id = h->parent;
 	return fprintf(out, MOUNT_FIELD "\t%lu\n", id) > 0;
@@ -76,7 +86,8 @@ int hide_mounts_in(int fd, int dir, const char *path)
 		return fd;
 	if (strcmp(path, "mountinfo") == 0 && is_of_job(dir))
 		fd = edited_copy(fd, edit_mount);
-	else if (hidden_count && strncmp(path, "fdinfo/", strlen("fdinfo/")) == 0)
+	else if ((hidden_count || b->alias_count) &&
+		 strncmp(path, "fdinfo/", strlen("fdinfo/")) == 0)
 		fd = edited_copy(fd, edit_descriptor);
 	if (fd < 0)
 		errno = -fd;

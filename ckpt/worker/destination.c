@@ -316,10 +316,10 @@ static int warn_of_changes(struct destination *d)
 
 static int hand_over_loans(struct destination *d)
 {
-	if (fd_poll(d->loans, POLLIN, 0))
+	if (fd_poll(d->loans.connection, POLLIN, 0))
 		return err_set(&d->err, -ENOLCK,
 			       "mosix-mfsd ended while it guarded the job's locks.");
-	return worker_tell_loans(d->w, d->loans);
+	return worker_tell_loans(d->w, d->loans.connection);
 }
 
 static int on_restored(struct destination *d)
@@ -331,7 +331,7 @@ static int on_restored(struct destination *d)
 		r = err_set(&d->err, -ETIMEDOUT, "criu did not exit after the restore.");
 	if (r == 0)
 		r = warn_of_changes(d);
-	if (r == 0 && d->loans >= 0)
+	if (r == 0 && d->loans.connection >= 0)
 		r = hand_over_loans(d);
 	if (r < 0)
 		return r;
@@ -606,7 +606,8 @@ static void destination_done(struct destination *d)
 	free(d->rseq.list);
 	stream_free(d->net);
 	fd_close(d->images_fd);
-	fd_close(d->loans);
+	lock_loans_done(&d->loans);
+	fd_close(d->loans.connection);
 	criu_free(d->criu, 0);
 	ghost_files_free(d->ghosts);
 	msg_free(d->kept);
@@ -633,7 +634,7 @@ static int destination_fail(struct destination *d)
 
 int worker_destination(struct worker *w)
 {
-	struct destination d = {.w = w, .images_fd = -1, .loans = -1};
+	struct destination d = {.w = w, .images_fd = -1, .loans.connection = -1};
 	int r = spawn_criu(&d);
 
 	if (r < 0) {

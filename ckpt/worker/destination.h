@@ -13,6 +13,7 @@
 #include "ckpt/criu/ghost_files.h"
 #include "ckpt/files/stat_shim.h"
 #include "ckpt/kept/list.h"
+#include "ckpt/locks/lock_handover.h"
 #include "ckpt/memory/page_pool.h"
 #include "ckpt/memory/reservation.h"
 #include "ckpt/memory/rseq.h"
@@ -51,9 +52,9 @@ struct destination {
 	uint64_t output_size;  /* from saved_output_size(), or 0 */
 	struct criu *criu;
 	struct ghost_files *ghosts;
-	Kept__List *kept;       /* the files that a checkpoint keeps, or NULL */
-	Kept__List *renamed;    /* those of a parked job, with today's names; or NULL */
-	int loans;              /* see lock_handover_borrow() */
+	Kept__List *kept;    /* the files that a checkpoint keeps, or NULL */
+	Kept__List *renamed; /* those of a parked job, with today's names; or NULL */
+	struct lock_loans loans;
 	bool restore_requested; /* criu was asked to restore the job */
 	bool has_warned_of_numbers;
 	pid_t init;

@@ -19,6 +19,7 @@
 #include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/process/thread_stop.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/amx.h"
 #include "ckpt/state/call_dispatch.h"
@@ -312,9 +313,26 @@ static int offer_locks(const struct saving *v)
 	return r;
 }
 
+static int adopt_in_stopped_job(void *destination)
+{
+	struct destination *d = destination;
+
+	return lock_handover_adopt(d->w->cgroup, d->extra, &d->loans, &d->err);
+}
+
+static int adopt_locks(struct destination *d)
+{
+	return d->loans.count
+		       ? thread_stops_call(d->w->cgroup, WORKER_FREEZE_MS, adopt_in_stopped_job, d)
+		       : 0;
+}
+
 static int join_locks(struct destination *d)
 {
-	return lock_handover_join(d->w->cgroup, d->extra, &d->err);
+	const int r = lock_handover_join(d->w->cgroup, d->extra, &d->loans, &d->err);
+
+	lock_loans_done(&d->loans);
+	return r;
 }
 
 static int record_files(const struct saving *v)
@@ -443,6 +461,9 @@ static const struct row {
 	{.restore = register_rseq_areas,
 	 .stage = EXTRA_INJECTED,
 	 .failure = "cannot register the job's restartable sequences"},
+	{.restore = adopt_locks,
+	 .stage = EXTRA_DETACHED,
+	 .failure = "cannot give the job its locks"},
 	/* prepare_images.c adds the locks of these two rows to criu's images. */
 	{.save = save_remote_locks, .restore = destination_retake_locks, .stage = EXTRA_DETACHED},
 	{.save = offer_locks, .restore = join_locks, .stage = EXTRA_LAST},

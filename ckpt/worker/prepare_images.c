@@ -122,7 +122,7 @@ int destination_fix_images(struct destination *d)
 	    lock_handover_borrow(d->extra, getppid(), d->user.uid, &d->loans, &d->err) < 0)
 		return -ENOLCK;
 	if (r == 0)
-		r = lock_handover_edit_image(d->images_fd, d->extra);
+		r = lock_handover_edit_image(d->images_fd, d->extra, &d->loans);
 	if (r == 0 && d->checkpoint)
 		r = vast_mappings_divide(d->images_fd);
 	if (r == 0)

@@ -77,9 +77,9 @@ struct mfs_locks_request {
 		MFS_LOCKS_OFFER, /* the locks of the descriptor that comes with the request */
 		/*
 		 * Frees @locks for the descendants of @guest (mfsfuse/server/locks/transfers.h).
-		 * Errors: ENOLCK, the ticket is another server's; EBUSY, the file is open elsewhere
-		 * too; EOPNOTSUPP, its file system cannot tell that; EPERM, it is not the own file
-		 * of @uid.
+		 * Errors: ENOLCK, the ticket is another server's; EBUSY, a program of this node has
+		 * the file open, or another client has a lock on it; EOPNOTSUPP, its file system
+		 * cannot tell that; EPERM, it is not the own file of @uid.
 		 */
 		MFS_LOCKS_BORROW,
 		MFS_LOCKS_KEEP, /* the loans of this connection are final; there is no reply */
@@ -94,6 +94,8 @@ struct mfs_locks_request {
 		 * have ended, or until MFS_LOCKS_KEEP. There is no reply.
 		 */
 		MFS_LOCKS_BIND,
+		/* The reply carries the description that the ticket names. Errors: ENOLCK. */
+		MFS_LOCKS_SHARE,
 	} kind;
 	int32_t guest;
 	uint32_t uid; /* of the job */

@@ -16,15 +16,25 @@ here() { lab sh -u "$job_user" n1 sh -c "cd work/$job && $1"; }
 step() { here "touch $1" && wait_for 20 here "grep -qx $1 out"; }
 nobody_got_in() { assert_eq "$(here 'ls | grep ^got || true')" "" "locks that rivals got"; }
 
+declare -A rival_command=([home]='' [away]='mosix-run -n n3 --')
+places='home away'
 rivals() {
+	local place
 	here 'rm -f got.* rival.*'
-	here "python3 $program $rival home $kinds >rival.home; touch rival.home.end" >/dev/null 2>&1 </dev/null &
-	here "mosix-run -n n3 -- python3 $program $rival away $kinds >rival.away; touch rival.away.end" >/dev/null 2>&1 </dev/null &
-	wait_for 30 here 'grep -q ready rival.home && grep -q ready rival.away'
+	for place in $places; do
+		here "${rival_command[$place]} python3 $program $rival $place $kinds >rival.$place; touch rival.$place.end" \
+			>/dev/null 2>&1 </dev/null &
+	done
+	for place in $places; do
+		wait_for 30 here "grep -q ready rival.$place"
+	done
 }
 rivals_get_in() {
-	wait_for 20 here 'test -e rival.home.end && test -e rival.away.end'
-	assert_eq "$(here 'ls | grep -c ^got')" $((2 * $(wc -w <<<"$kinds"))) "locks that rivals got"
+	local place
+	for place in $places; do
+		wait_for 20 here "test -e rival.$place.end"
+	done
+	assert_eq "$(here 'ls | grep -c ^got')" $(($(wc -w <<<"$places") * $(wc -w <<<"$kinds"))) "locks that rivals got"
 }
 
 begin() { # NODE
@@ -100,10 +110,59 @@ job=roams kinds='flock ofd posix'
 try_or_end "a job away from home holds a POSIX lock too" begin n2
 try "it keeps them when the destination's worker is killed" aborted n3 ckpt.restored kill
 try "it takes them to the rival's node while the source's mosix-mfs is killed" client_killed n2 n3
-try "it does not move home while rivals have the files open, and the refusal says so" \
-	refused n1 "locked for writing, $job_base/work/roams/flock, in process [0-9]+, .*also open elsewhere"
+try "its POSIX lock does not move home while a rival there has the file open, and the refusal says so" \
+	refused n1 "locked for writing, $job_base/work/roams/posix, in process [0-9]+, .*also open elsewhere"
 try "its unlocking lets the rivals in" unlocks
 try "so does closing the files after another move" closes n2
+
+round_trips() {
+	for _ in 1 2; do
+		moved n2
+		moved n1
+	done
+	kernel_has flock ofd
+}
+kernel_has() { # KIND...
+	local kind
+	for kind; do
+		assert_match "$(here "grep :\$(stat -c %i $kind)' ' /proc/locks")" "${kind^^}.* WRITE"
+	done
+}
+dies() {
+	begin n2
+	moved n1
+	lab sh n1 mosixctl kill -KILL "$(job_id "$job")"
+	rivals_get_in
+	wait_for 20 job_ended "$job"
+}
+is_saved() {
+	here "mosixctl checkpoint $(job_id "$job") saved"
+	nobody_got_in
+}
+job=awaited kinds='flock ofd'
+try_or_end "rivals at home and away wait for two kinds of lock of a job away" begin n2
+try "it keeps them when its move home fails" aborted n1 destination.restored error
+try "it keeps them when home's worker is killed" aborted n1 ckpt.restored kill
+try "it takes them home" moved n1
+try "it can be saved there" is_saved
+try "it takes them away and back twice" round_trips
+try "its unlocking lets the rivals in" unlocks
+comes_and_closes() {
+	job_move "$job" n2
+	closes n1
+}
+try "so does closing the files after another move home" comes_and_closes
+job=dies
+try "so does its death at home" dies
+
+job=awaited-away kinds='flock ofd posix' places=away
+try_or_end "a rival on another node waits for all three kinds" begin n2
+try "the job keeps them when its move home fails" aborted n1 destination.restored error
+try "it keeps them when home's worker is killed" aborted n1 ckpt.restored kill
+try "it takes them home" moved n1
+try "its unlocking lets the rival in" unlocks
+try "so does closing the files after another move home" comes_and_closes
+places='home away'
 
 # The server has freed the locks for the new copy, which does not exist yet.
 lent() {
@@ -116,12 +175,6 @@ lent() {
 	wait $!
 	nobody_got_in
 }
-kernel_has() { # KIND...
-	local kind
-	for kind; do
-		assert_match "$(here "grep :\$(stat -c %i $kind)' ' /proc/locks")" "${kind^^}.* WRITE"
-	done
-}
 job=returns rival=visitor
 try_or_end "a job away from home holds all three kinds, and its rivals come and go" begin n2
 try "it keeps them when its move home fails" aborted n1 destination.restored error
@@ -130,13 +183,6 @@ try "it takes them home, and newcomers wait meanwhile" lent
 try "its unlocking lets the rivals in" unlocks
 here 'touch relock close stop'
 
-round_trips() {
-	for _ in 1 2; do
-		moved n2
-		moved n1
-	done
-	kernel_has flock ofd
-}
 job=commutes kinds='flock ofd'
 try_or_end "a job at home holds two kinds" begin n1
 try "it takes them away and back twice, and they are then the kernel's own" round_trips
@@ -255,7 +301,7 @@ no_owner() {
 	moved n2
 	here 'exec 3<flock; touch opened; until [ -e drop ]; do sleep 0.05; done' &
 	wait_for 20 here 'test -e opened'
-	refused n1 'also open elsewhere'
+	moved n1
 	here 'touch drop stop'
 	job_wait "$job" 20
 	wait_for 20 here 'test -s owner'
@@ -299,7 +345,8 @@ kept_by() {
 	job_wait "$job" 20
 }
 job=twice
-try "a job stays if it has its locked file open twice" kept_by n1 n2 'which it has open twice' 'exec 3>f 4<f; flock 3'
+try "a job stays if it has a file with a POSIX lock open twice" \
+	kept_by n1 n2 'which it has open twice' "exec python3 $program twice"
 job=foreign
 foreign_posix() {
 	lab sh n1 install -m 666 /dev/null "$job_base/work/posix"
@@ -307,8 +354,45 @@ foreign_posix() {
 		"ln -s ../posix; exec python3 $program child"
 }
 ! campaign || try "so does one with a POSIX lock on another user's file" foreign_posix
-try "a lock on another user's file does not come home, because opens of that file would wait" \
-	kept_by n2 n1 'belongs to another user' 'exec 3</etc/hostname; flock 3'
+
+# comes_home FILE COMMAND: the shell command, away from home, takes a flock on the file
+comes_home() {
+	job_dir "$job"
+	job_start "$job" -n n2 -- "sh -c '$2; echo ready; until [ -e stop ]; do sleep 0.05; done'"
+	wait_for 30 job_more_lines "$job" 0
+	for node in n1 n2 n1; do
+		moved $node
+		fails here "flock -n $1 true"
+	done
+	here 'touch stop'
+	job_wait "$job" 20
+	here "flock -n $1 true"
+}
+job=others
+try "a flock on another user's file comes home" comes_home /etc/hostname 'exec 3</etc/hostname; flock 3'
+job=reopened
+try "so does one on a file that the job has open twice" comes_home f 'exec 3>>f 4<f; flock 3'
+
+# The kernel forgets the path of the description when the mounts of the first copy end.
+returns_nameless() {
+	local lock=/tmp/$job.lock
+	job_dir "$job"
+	job_start "$job" -- "sh -c 'exec 3>$lock; flock 3; echo ready; until [ -e close ]; do sleep 0.05; done
+		exec 3>&-; until [ -e stop ]; do sleep 0.05; done'"
+	wait_for 30 job_more_lines "$job" 0
+	moved n2
+	here "exec 3<$lock; touch opened; flock 3; rm $lock; touch got" >/dev/null 2>&1 </dev/null &
+	wait_for 20 here 'test -e opened'
+	moved n1
+	refused n2 'not on a mount of the job: close it'
+	here 'touch close'
+	wait_for 20 here 'test -e got'
+	job_move "$job" n2
+	here 'touch stop'
+	job_wait "$job" 20
+}
+job=nameless
+try "a lock that has left home on another mount returns, and keeps the job there until it closes the file" returns_nameless
 
 flock_command() {
 	job_dir "$job"

@@ -1,6 +1,7 @@
 # write_locks.py hold KIND...: takes a write lock of each KIND (flock, ofd, posix) on the file of
 #   that name, and shares the descriptors with a child. Unlocks when the file "unlock" exists, locks
-#   again at "relock", closes the files at "close", and exits at "stop". Prints each step.
+#   again at "relock", closes the files at "close", and exits at "stop". Prints each step, and
+#   fails if its descriptors have changed.
 # write_locks.py rival NAME KIND...: tries to get these locks, both waiting and polling. Creates the
 #   file "got.NAME.KIND" when it has had one, and exits when it has had all.
 # write_locks.py visitor NAME KIND...: the same, but it only polls, and opens the file for each try.
@@ -9,6 +10,7 @@
 # write_locks.py share: holds a POSIX write lock and a read lock until "stop"; a child holds another
 #   read lock. Sends the descriptor to "write_locks.py receive", which keeps it until "drop".
 # write_locks.py lend: the same with a flock.
+# write_locks.py twice: holds a POSIX write lock until "stop", and has its file open a second time.
 # write_locks.py write: holds a POSIX write lock, and writes to its file until that fails.
 import fcntl
 import os
@@ -32,20 +34,28 @@ def wait_for(name):
         time.sleep(0.05)
 
 
+def describe(fds):
+    return [(os.fstat(fd)[1:3], os.lseek(fd, 0, os.SEEK_CUR), os.pread(fd, 9, 0), os.get_inheritable(fd),
+             fcntl.fcntl(fd, fcntl.F_GETFL)) for fd in fds.values()] + os.listdir("/proc/self/fd")
+
+
 def hold(kinds):
     fds = {kind: os.open(kind, os.O_RDWR | os.O_CREAT, 0o600) for kind in kinds}
     for kind, fd in fds.items():
         lock(kind, fd)
+        os.write(fd, b"held")
+    before = describe(fds)
     if os.fork() == 0:
         wait_for("close")
-        os._exit(0)
+        os._exit(describe(fds) != before)
     print("locked", flush=True)
     for step, take in ("unlock", False), ("relock", True):
         wait_for(step)
+        assert describe(fds) == before, (describe(fds), before)
         for kind, fd in fds.items():
             lock(kind, fd, take, wait=False)
         print(step, flush=True)
-    os.wait()
+    assert os.wait()[1] == 0
     for fd in fds.values():
         os.close(fd)
     print("close", flush=True)
@@ -90,6 +100,11 @@ def child():
         lock("posix", os.dup(fd))
         print("locked", flush=True)
     wait_for("stop")
+
+
+def twice():
+    os.open("posix", os.O_RDONLY | os.O_CREAT, 0o600)
+    child()
 
 
 def write():
@@ -140,6 +155,8 @@ elif sys.argv[1] == "once":
     once(sys.argv[2])
 elif sys.argv[1] == "child":
     child()
+elif sys.argv[1] == "twice":
+    twice()
 elif sys.argv[1] == "write":
     write()
 elif sys.argv[1] == "lend":

@@ -557,7 +557,7 @@ static bool count_doubt(const struct job_copy *c, const struct moment *m)
 
 /*
  * A job that locks files briefly moves best between two locks. The old copy would prolong a lock,
- * and one cannot come home while another program has the file open. Nor can a POSIX lock leave.
+ * and a POSIX lock can neither come home nor leave while another program there has the file open.
  */
 static bool awaits_unlock(const struct job_copy *c, const struct moment *m)
 {

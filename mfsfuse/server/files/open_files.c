@@ -93,12 +93,28 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 	return 0;
 }
 
+/* Returns the file, once it is not suspended; or NULL. Needs the session's lock, and may drop it.
+ */
+static struct served_file *find_file(struct session *s, uint64_t id)
+{
+	for (;;) {
+		struct served_file *f = NULL;
+
+		HASH_FIND(hh, s->files, &id, sizeof(id), f);
+		if (!f || !f->is_suspended)
+			return f;
+		pthread_mutex_unlock(&s->lock);
+		usleep(PAUSE_US);
+		pthread_mutex_lock(&s->lock);
+	}
+}
+
 int served_file_get(struct session *s, uint64_t id, struct served_file **ret)
 {
-	struct served_file *f = NULL;
+	struct served_file *f;
 
 	LOCK_SCOPE(&s->lock);
-	HASH_FIND(hh, s->files, &id, sizeof(id), f);
+	f = find_file(s, id);
 	if (!f)
 		return -EBADF;
 	f->refs++;
@@ -109,8 +125,13 @@ int served_file_get(struct session *s, uint64_t id, struct served_file **ret)
 int served_file_get_by_node(struct session *s, const struct mfs_fh *node, struct served_file **ret)
 {
 	LOCK_SCOPE(&s->lock);
-	for (struct served_file *f = s->files; f; f = f->hh.next) {
-		if (mfs_fh_equal(&f->node, node)) {
+	for (struct served_file *f = s->files; f;) {
+		if (!mfs_fh_equal(&f->node, node)) {
+			f = f->hh.next;
+		} else if (f->is_suspended) {
+			(void)find_file(s, f->id);
+			f = s->files;
+		} else {
 			f->refs++;
 			*ret = f;
 			return 0;
@@ -151,12 +172,12 @@ static void end_flock(struct session *s, uint64_t id)
 
 void served_file_release(struct session *s, uint64_t id)
 {
-	struct served_file *f = NULL;
+	struct served_file *f;
 	bool last = false;
 
 	end_flock(s, id);
 	pthread_mutex_lock(&s->lock);
-	HASH_FIND(hh, s->files, &id, sizeof(id), f);
+	f = find_file(s, id);
 	if (f) {
 		HASH_DEL(s->files, f);
 		DL_APPEND(s->closing, f);

@@ -27,6 +27,16 @@ enum client_state {
 	CLIENT_IS_GONE,
 };
 
+static enum client_state share_offer(int connection, const struct mfs_ticket *ticket)
+{
+	_cleanup_fd_ int fd = lock_offer_copy(ticket);
+	const struct mfs_locks_reply rp = {.error = fd < 0 ? -fd : 0};
+	const ssize_t n = fd < 0 ? send(connection, &rp, sizeof(rp), MSG_NOSIGNAL)
+				 : unix_send_fd(connection, &rp, sizeof(rp), fd, 0);
+
+	return n == sizeof(rp) ? CLIENT_ASKS : CLIENT_IS_GONE;
+}
+
 static enum client_state serve_request(int connection, struct item *ret)
 {
 	struct mfs_locks_request rq;
@@ -39,8 +49,10 @@ static enum client_state serve_request(int connection, struct item *ret)
 		return CLIENT_KEEPS;
 	if (rq.kind == MFS_LOCKS_BIND)
 		return CLIENT_IS_BOUND;
+	if (rq.kind == MFS_LOCKS_SHARE)
+		return share_offer(connection, &rq.locks.ticket);
 	if (rq.kind == MFS_LOCKS_OFFER && ret->offered >= 0)
-		rp.error = -lock_offer_make(ret->offered, -1, &rp.ticket);
+		rp.error = -lock_offer_make(ret->offered, NULL, &rp.ticket);
 	else if (rq.kind == MFS_LOCKS_BORROW)
 		rp.error = -lock_transfer_begin_in(&rq, &ret->transfer);
 	else if (rq.kind == MFS_LOCKS_PLEDGE && ret->offered >= 0)

@@ -14,19 +14,18 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
-#include "mfsfuse/server/base/fds.h"
-#include "mfsfuse/server/changes/leases.h"
 
 struct offer {
 	struct offer *next;
-	int fd, companion;
+	int fd;
+	struct mfs_fh node;
 	struct mfs_ticket ticket;
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the list */
 static struct offer *offers;
 
-int lock_offer_make(int fd, int companion, struct mfs_ticket *ret)
+int lock_offer_make(int fd, const struct mfs_fh *node, struct mfs_ticket *ret)
 {
 	struct offer *o;
 
@@ -41,7 +40,7 @@ int lock_offer_make(int fd, int companion, struct mfs_ticket *ret)
 		o->fd = fd;
 		LL_PREPEND(offers, o);
 	}
-	o->companion = companion;
+	o->node = node ? *node : (struct mfs_fh){0};
 	*ret = o->ticket;
 	return 0;
 }
@@ -52,8 +51,6 @@ void lock_offer_withdraw(int fd)
 
 	LOCK_SCOPE(&lock);
 	LL_FOREACH_SAFE (offers, o, next) {
-		if (o->companion == fd)
-			o->companion = -1;
 		if (o->fd == fd) {
 			LL_DELETE(offers, o);
 			free(o);
@@ -101,33 +98,13 @@ int lock_offer_take(const struct mfs_ticket *ticket, int file)
 	return fd >= 0 && is_same_inode(fd, file) ? steal_fd(&fd) : -ENOLCK;
 }
 
-/*
- * The kernel's test allows one description only. So the companion's number refers to the offered
- * description for a moment, and then to a new one like its old one.
- */
-static bool is_alone_with_companion(const struct offer *o)
-{
-	_cleanup_fd_ int place = reopen_fd(o->companion, O_PATH);
-	_cleanup_fd_ int again = -1;
-	const int flags = fcntl(o->companion, F_GETFL);
-	bool alone;
-
-	if (place < 0 || flags < 0 || dup3(o->fd, o->companion, O_CLOEXEC) < 0)
-		return false;
-	alone = lease_is_alone_shared(o->fd);
-	again = reopen_fd(place, flags & ~O_NOFOLLOW);
-	if (again >= 0)
-		(void)dup3(again, o->companion, O_CLOEXEC);
-	else
-		(void)fcntl(o->companion, F_SETFL, flags); /* the offered one must do */
-	return alone;
-}
-
-bool lock_offer_is_alone(const struct mfs_ticket *ticket)
+bool lock_offer_find_node(const struct mfs_ticket *ticket, struct mfs_fh *ret)
 {
 	const struct offer *o;
 
 	LOCK_SCOPE(&lock);
 	o = find_offer(ticket);
-	return o && (o->companion < 0 ? lease_is_alone_shared(o->fd) : is_alone_with_companion(o));
+	if (o)
+		*ret = o->node;
+	return o != NULL;
 }

@@ -4,8 +4,12 @@
 
 #include <assert.h>
 #include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
+#include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/scope_lock.h"
@@ -15,6 +19,8 @@
 #include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/session/connection.h"
 #include "mfsfuse/server/sharing/writers.h"
+
+#define INFO_MAX 4096
 
 struct lock_owner_key {
 	struct mfs_fh node;
@@ -365,6 +371,41 @@ int lock_owner_join(struct session *s, struct lock_owner *o, int offered,
 	o->unlocked = false;
 	o->joined = *ticket;
 	return r;
+}
+
+/* A description with many locks has a longer text. */
+static bool holds_no_lock(const struct lock_owner *o)
+{
+	_cleanup_free_ char *info = NULL;
+	char path[32];
+
+	snprintf(path, sizeof(path), "../fdinfo/%d", o->fd);
+	return file_read_at(AT_FDCWD, path, INFO_MAX, &info, NULL) >= 0 && !strstr(info, "\nlock:");
+}
+
+/* Each request that gets an owner after this look meets the transfer, and so takes no lock. */
+bool lock_owners_end_idle(struct session *s, const struct mfs_fh *node)
+{
+	_cleanup_free_ struct lock_owner **idle = NULL;
+	size_t count = 0, size = 0;
+	bool are_all_idle = true;
+
+	pthread_mutex_lock(&s->lock);
+	for (struct lock_owner *o = s->lock_owners; o; o = o->hh.next) {
+		if (o->shared || o->lost || !mfs_fh_equal(&o->key.node, node))
+			continue;
+		if (o->refs)
+			are_all_idle = false;
+		else if (ARRAY_APPEND(idle, size, count, o) >= 0)
+			o->refs++;
+	}
+	pthread_mutex_unlock(&s->lock);
+	for (size_t i = 0; i < count; i++) {
+		if (holds_no_lock(idle[i]))
+			lock_owner_set_unlocked(s, idle[i], true);
+		lock_owner_put(s, idle[i]);
+	}
+	return are_all_idle;
 }
 
 static void lose_joined(struct session *s, void *ticket)

@@ -49,6 +49,11 @@ void lock_owners_flush(const struct request *rq);
 bool lock_owners_has_closing(const struct request *rq);
 /* Ends the record locks that belong to the open file @file. */
 void lock_owners_release(struct session *s, uint64_t file);
+/*
+ * Ends the owners that hold no lock on @node, which a transfer must cover. Returns false if a
+ * request still uses one of them.
+ */
+bool lock_owners_end_idle(struct session *s, const struct mfs_fh *node);
 void lock_owners_free(struct session *s);
 /*
  * Tells the clients that have joined the offer @ticket that it lacks its locks: they must connect

@@ -31,6 +31,7 @@
 #include "mfsfuse/server/changes/leases.h"
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/locks/offers.h"
+#include "mfsfuse/server/locks/own_opens.h"
 #include "mfsfuse/server/locks/owners.h"
 
 #define TRIES 40 /* to find a moment when nobody else has the file open */
@@ -178,7 +179,11 @@ static void open_gate(struct lock_transfer *t)
 
 static bool is_alone(const struct lock_transfer *t)
 {
-	return t->holder < 0 ? lock_offer_is_alone(&t->locks.ticket) : lease_is_alone_shared(t->fd);
+	struct mfs_fh node;
+
+	if (t->holder >= 0)
+		return lease_is_alone_shared(t->fd);
+	return lock_offer_find_node(&t->locks.ticket, &node) && own_opens_are_all(t->fd, &node);
 }
 
 static int close_gate_if_alone(struct lock_transfer *t)
@@ -326,7 +331,7 @@ int lock_transfer_begin_out(const struct mfs_locks_request *rq, int fd,
 		return r;
 	}
 	t->heir = reopen_fd(t->fd, O_RDWR);
-	r = t->heir < 0 ? t->heir : lock_offer_make(t->heir, -1, ret_ticket);
+	r = t->heir < 0 ? t->heir : lock_offer_make(t->heir, NULL, ret_ticket);
 	if (r < 0) {
 		lock_transfer_end(t, true);
 		return r;

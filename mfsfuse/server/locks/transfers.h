@@ -2,7 +2,8 @@
 /*
  * Transfers a job's write locks to its new copy on this node, which takes them in the kernel like
  * any local program (doc/files.md). The server has to release them for that. It does so only while
- * nobody else has the file open, and keeps everybody else from opening it until the transfer ends.
+ * no program of this node has the file open. Until the transfer ends, it keeps those from opening
+ * the file, and its clients from locking it.
  *
  * An outgoing transfer is the reverse, for POSIX locks that leave this node. The server offers a
  * description without locks, reserves these for the old copy, and takes them when that copy has

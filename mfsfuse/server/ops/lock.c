@@ -29,7 +29,10 @@
 
 /* ------------------------------------------------------------------ waiting */
 
-/* Waits for the record lock @fl or, if that is NULL, for the flock @op. */
+/*
+ * Waits for the record lock @fl or, if that is NULL, for the flock @op. Returns -ERESTART if a
+ * transfer has ended the wait for a record lock.
+ */
 static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
 {
 	int r = request_wait_begin(rq);
@@ -41,6 +44,8 @@ static int wait_for_lock(struct request *rq, int fd, struct flock *fl, int op)
 			r = fcntl(fd, F_OFD_SETLKW, fl) < 0 ? -errno : 0;
 		else
 			r = flock(fd, op) < 0 ? -errno : 0;
+		if (r == -EINTR && fl && lock_transfers_cover(fd, fl))
+			r = -ERESTART;
 	} while (r == -EINTR && !request_is_cancelled(rq));
 	request_wait_end(rq);
 	return r;
@@ -189,31 +194,47 @@ static bool is_needless_retake(const struct request *rq, const struct lock_owner
 	return lock_owner_is_shared(o) && rq->h.flags & MFS_FLAG_RETAKE;
 }
 
-int op_setlk(struct request *rq, struct reply *rp)
+/* Returns -ERESTART if a transfer is in the way, and then the file with O_PATH in *@ret_file. */
+static int try_setlk(struct request *rq, struct flock *fl, int *ret_file)
 {
 	struct lock_owner *o;
-	struct flock fl;
-	int r;
+	int r = lock_owner_get(rq, fl->l_type == F_UNLCK, &o);
 
-	r = parse_record_lock(rq, &fl);
-	if (r == 0)
-		r = lock_owner_get(rq, fl.l_type == F_UNLCK, &o);
 	if (r != 0)
 		return r < 0 ? r : 0;
-	if (!is_needless_retake(rq, o))
-		r = wait_for_transfer(rq, lock_owner_fd(o), &fl);
-	if (lock_owner_is_lost(o) && fl.l_type != F_UNLCK)
+	if (!is_needless_retake(rq, o) && lock_transfers_cover(lock_owner_fd(o), fl))
+		r = -ERESTART;
+	if (lock_owner_is_lost(o) && fl->l_type != F_UNLCK)
 		r = -EIO;
 	/* Only the copy that runs can wait, so the locks are its own from now on. */
 	if (r == 0 && rq->h.b)
 		lock_owner_set_shared(o, false);
 	if (r == 0 && !is_needless_retake(rq, o))
-		r = record_lock(rq, lock_owner_fd(o), &fl);
+		r = record_lock(rq, lock_owner_fd(o), fl);
 	if (r == 0)
-		lock_owner_note_change(rq->s, o, fl.l_type == F_UNLCK);
+		lock_owner_note_change(rq->s, o, fl->l_type == F_UNLCK);
+	if (r == -ERESTART)
+		*ret_file = reopen_fd(lock_owner_fd(o), O_PATH);
 	lock_owner_put(rq->s, o);
 	if (r == 0)
 		deleg_end_unleased(rq->s, &rq->h.node);
+	return r;
+}
+
+/* It waits for a transfer without its owner, whose description would count as an open file. */
+int op_setlk(struct request *rq, struct reply *rp)
+{
+	struct flock fl;
+	int r = parse_record_lock(rq, &fl);
+
+	while (r == 0) {
+		_cleanup_fd_ int file = -1;
+
+		r = try_setlk(rq, &fl, &file);
+		if (r != -ERESTART)
+			break;
+		r = file < 0 ? -ENOLCK : wait_for_transfer(rq, file, &fl);
+	}
 	return r;
 }
 
@@ -290,12 +311,6 @@ int op_flock(struct request *rq, struct reply *rp)
 
 /* ------------------------------------------------------------------ moves */
 
-/* See lock_offer_make(). */
-static int companion(const struct served_file *f)
-{
-	return f->flocked && f->flock_fd == f->fd ? -1 : f->fd;
-}
-
 int op_offer_locks(struct request *rq, struct reply *rp)
 {
 	_cleanup_file_ref_ struct file_ref file = {0};
@@ -310,13 +325,13 @@ int op_offer_locks(struct request *rq, struct reply *rp)
 		if (!file.f->flocked)
 			return -ENOLCK;
 		file.f->flock_shared = true;
-		r = lock_offer_make(file.f->flock_fd, companion(file.f), &ticket);
+		r = lock_offer_make(file.f->flock_fd, &rq->h.node, &ticket);
 	} else if (rq->h.b == MFS_HOLDER_OWNER) {
 		o = lock_owner_find(rq);
 		if (!o)
 			return -ENOLCK;
 		lock_owner_set_shared(o, true);
-		r = lock_offer_make(lock_owner_fd(o), companion(file.f), &ticket);
+		r = lock_offer_make(lock_owner_fd(o), &rq->h.node, &ticket);
 		lock_owner_put(rq->s, o);
 	}
 	pack_raw(&rp->out, &ticket, sizeof(ticket));

@@ -344,7 +344,8 @@ static int create_or_open(struct creation *c, int dir, const char *name)
 {
 	const struct request *rq = c->rq;
 	mode_t mode = (mode_t)(rq->h.b & 07777);
-	int fd = openat(dir, name, c->flags | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
+	/* O_EXCL follows no link. O_NOFOLLOW would show in F_GETFL, if a job adopts the file. */
+	int fd = openat(dir, name, c->flags | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 
 	if (fd >= 0)
 		return fd;

@@ -110,6 +110,14 @@ void request_cancel(struct request *rq)
 		pthread_kill(rq->thread, SIGUSR1);
 }
 
+void requests_wake(struct session *s, const struct mfs_fh *node)
+{
+	LOCK_SCOPE(&s->lock);
+	for (const struct request *rq = s->in_flight; rq; rq = rq->hh.next)
+		if (rq->waiting && mfs_fh_equal(&rq->h.node, node))
+			pthread_kill(rq->thread, SIGUSR1);
+}
+
 int request_wait_begin(struct request *rq)
 {
 	LOCK_SCOPE(&rq->s->lock);

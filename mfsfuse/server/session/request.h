@@ -84,6 +84,8 @@ void request_wait_end(struct request *rq);
 bool request_is_cancelled(struct request *rq);
 /* Cancels the request, and wakes it if it waits for a lock. The caller holds the session's lock. */
 void request_cancel(struct request *rq);
+/* Wakes the requests that wait for a lock on @node, without cancelling them. */
+void requests_wake(struct session *s, const struct mfs_fh *node);
 int op_cancel(struct request *rq, struct reply *rp);
 
 #endif

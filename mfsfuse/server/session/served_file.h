@@ -29,6 +29,7 @@ struct served_file {
 	_Atomic uint64_t append_offset, append_end;
 	uint64_t conn_number; /* of the last write, or 0 */
 	unsigned int refs;    /* this and the former are protected by the session's lock */
+	bool is_suspended;    /* so is this: nobody may get the file (locks/own_opens.h) */
 	atomic_bool no_sendfile;
 	atomic_bool flocked;
 	atomic_int flock_fd; /* holds the flock: `fd`, or a description that the file has joined */

@@ -49,6 +49,11 @@ int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *
 	return 0;
 }
 
+void session_hold(struct session *s)
+{
+	s->refs++;
+}
+
 void session_put(struct session *s)
 {
 	LOCK_SCOPE(&table_lock);

@@ -68,6 +68,8 @@ struct session {
  * 0, -ENOMEM or -EUSERS.
  */
 int session_get(const uint8_t id[MFS_SESSION_SIZE], struct session **ret, bool *ret_resumed);
+/* Takes a reference, in the callback of sessions_each(). */
+void session_hold(struct session *s);
 void session_put(struct session *s);
 /* Numbers a new connection. Call it before the client can send requests on that one. */
 uint64_t session_number_conn(struct session *s);

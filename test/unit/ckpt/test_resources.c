@@ -112,7 +112,7 @@ static bool make_read_lock(void)
 
 static bool make_write_lock(void)
 {
-	return flock(open("file", O_RDWR), LOCK_EX) == 0 && open("file", O_RDONLY) >= 0;
+	return lockf(open("file", O_RDWR), F_LOCK, 0) == 0 && open("file", O_RDONLY) >= 0;
 }
 
 static bool make_directory_lock(void)
