@@ -38,7 +38,7 @@ FAULTY = ["streams/*", "inspect/away", "inspect/moved", "inspect/spread", "reade
           "growing/moved", "pipe/away", "pipe/moved", "pipe/spread", "after-output/home", "after-output/away",
           "after-output/moved", "after-socket/away", "after-socket/moved", "after-socket/spread", "after-close/*",
           "later-input/*", "input/*", "semaphore/*", "held/*",
-          "alarm/spread", "locked/spread"]
+          "alarm/spread"]
 # mosix-run says this if one of our moves has displaced one of its own.
 OWN_MOVE_NOTICE = re.compile(rb"mosix-run: .* waits at home .*: a user's move has taken precedence\n")
 HANGS = "it hangs"
