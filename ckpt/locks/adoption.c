@@ -49,6 +49,16 @@ static int copy_state(int own, int description, bool is_written)
 	return 0;
 }
 
+/* A refused lease leaves the server as the owner, and the job could choose the signal for that. */
+static int reset_signals(int own, int description)
+{
+	const int signal = fcntl(own, F_GETSIG);
+
+	if (signal < 0 || fcntl(description, F_SETOWN, 0) < 0)
+		return -errno;
+	return fcntl(description, F_SETSIG, signal) < 0 ? -errno : 0;
+}
+
 /* criu has opened the job's own file with the user's rights, and the description gives no more. */
 int adoption_prepare(const char *cgroup, pid_t pid, int number, int description, bool is_written)
 {
@@ -63,6 +73,8 @@ int adoption_prepare(const char *cgroup, pid_t pid, int number, int description,
 	if (before.stx_ino != after.stx_ino || file_dev(&before) != file_dev(&after))
 		return -EMEDIUMTYPE;
 	r = copy_state(own, description, is_written);
+	if (r == 0)
+		r = reset_signals(own, description);
 	if (r < 0)
 		return r;
 	return adopted_file_mark(

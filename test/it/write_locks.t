@@ -310,6 +310,22 @@ no_owner() {
 job=owner
 try "mosix-mfsd does not become the owner of a description that a user shares" no_owner
 
+# The server asks for a lease in vain when a client writes a file that is open at home.
+adopts_no_owner() {
+	job_dir "$job"
+	here "touch flock; python3 $program receive >owner 3<flock" >/dev/null 2>&1 </dev/null &
+	wait_for 20 here 'test -e listens'
+	job_start "$job" -n n2 -- "python3 $program log"
+	wait_for 30 job_more_lines "$job" 0
+	moved n1
+	here 'touch drop stop'
+	wait_for 20 here 'test -s owner'
+	assert_eq "$(here 'cat owner')" 0 "owner of the description"
+	job_wait "$job" 20
+}
+job=adopts
+try "nor does it stay the owner of one that a job adopts" adopts_no_owner
+
 child_locks() {
 	job_dir "$job"
 	job_start "$job" -- "python3 $program child"

@@ -10,6 +10,7 @@
 # write_locks.py share: holds a POSIX write lock and a read lock until "stop"; a child holds another
 #   read lock. Sends the descriptor to "write_locks.py receive", which keeps it until "drop".
 # write_locks.py lend: the same with a flock.
+# write_locks.py log: appends to a file under a flock, and sends the descriptor only at "stop".
 # write_locks.py twice: holds a POSIX write lock until "stop", and has its file open a second time.
 # write_locks.py write: holds a POSIX write lock, and writes to its file until that fails.
 import fcntl
@@ -129,6 +130,17 @@ def lend():
     wait_for("stop")
 
 
+def log():
+    fd = os.open("flock", os.O_WRONLY | os.O_APPEND)
+    lock("flock", fd)
+    for _ in range(50):
+        os.write(fd, b"x")
+    print("locked", flush=True)
+    wait_for("stop")
+    send(fd)
+    assert fcntl.fcntl(fd, fcntl.F_GETSIG) == 0
+
+
 def share():
     fd = os.open("posix", os.O_RDWR | os.O_CREAT, 0o600)
     lock("posix", fd)
@@ -161,6 +173,8 @@ elif sys.argv[1] == "write":
     write()
 elif sys.argv[1] == "lend":
     lend()
+elif sys.argv[1] == "log":
+    log()
 elif sys.argv[1] == "share":
     share()
 elif sys.argv[1] == "receive":
