@@ -263,13 +263,8 @@ own_memory() {
 }
 try "a worker leaves with /proc/self/mem, as Julia's have it" own_memory
 
-guarded() {
-	gives 'away home got text' <<-'SH'
-		spread bash -c 'exec 5>log; far "exec 9>lock; flock 9; where; : >ready; await waits; env echo text >&5; where" &
-			await ready; exec 8<lock; : >waits; flock 8; echo got; cat log; wait' | xargs
-	SH
-}
-try "it takes a lock away from home, and brings it along for an inherited file while its parent waits" guarded
+guarded() { gives 'away home' <<<"spread bash -c 'exec 5>log; far \"where; flock lock where\"; :' | xargs"; }
+try "it comes home before it waits for a lock that may guard such a file" guarded
 
 at_exec() {
 	gives $'away\naway\nhome\none two three' <<-'SH'

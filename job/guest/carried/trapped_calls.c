@@ -4,6 +4,7 @@
 
 #include <signal.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 
@@ -155,6 +156,16 @@ bool trapped_call_may_name_kept(const struct carried *c, const struct held_call 
 	const int path = traps_find_path(call->number);
 
 	return path >= 0 && call->args[path] && has_kept(c);
+}
+
+bool trapped_call_takes_turn(const struct carried *c, const struct held_call *call)
+{
+	if (call->number != SYS_flock || (uint32_t)call->args[1] != LOCK_EX)
+		return false;
+	for (const struct carried_entry *e = NULL; (e = carried_next(c, e));)
+		if (e->mode == CARRIED_KEPT && !e->is_spare)
+			return true;
+	return false;
 }
 
 static const struct carried_entry *find_socket(const struct carried *c,

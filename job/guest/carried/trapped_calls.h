@@ -23,6 +23,8 @@ void trapped_call_note_vain(struct carried *c, const struct held_call *call);
 
 /* True if the judge must look at the path of the call. */
 bool trapped_call_may_name_kept(const struct carried *c, const struct held_call *call);
+/* True for a lock that may guard a kept descriptor. It could not come home while others wait. */
+bool trapped_call_takes_turn(const struct carried *c, const struct held_call *call);
 
 enum socket_use {
 	SOCKET_USE_NONE, /* it is no call that the filter holds only for stand-ins */

@@ -87,13 +87,14 @@ static bool can_get_pipe(const struct shared_input *s, unsigned int stream)
 	       !job_copy_is_at_home(s->copy) && !descriptor_spec_is_file(s->copy->spec, stream);
 }
 
+/* A job cannot come home while others wait for its lock. With that lock, it reads alone. */
 static enum fetched fetch_for_poll(struct shared_input *s, unsigned int stream)
 {
 	const bool was_wanted = streams_is_wanted(s->streams, stream);
 
 	if (!shared_input_is_at_home(s, stream))
 		return FETCHED_NOTHING;
-	if (can_get_pipe(s, stream) && !was_wanted)
+	if (can_get_pipe(s, stream) && !s->has_locked && !was_wanted)
 		return FETCHED_NEEDS_HOME;
 	want(s, stream, false);
 	return was_wanted ? FETCHED_NOTHING : FETCHED_FOR_POLL;

@@ -23,7 +23,8 @@
 struct shared_input {
 	const struct job_copy *copy;
 	struct streams *streams;
-	bool stays; /* home has declined the pull for a pipe */
+	bool has_locked; /* the job has called flock() away from home */
+	bool stays;      /* home has declined the pull for a pipe */
 	struct {
 		bool is_open;              /* LINK_WANT_ALL has been sent, or the pipe is lent */
 		uint32_t length;           /* of the last read */

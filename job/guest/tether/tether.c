@@ -47,6 +47,7 @@
 	((struct verdict){VERDICT_PULL, .cause = PULL_SHARED_PIPE, \
 			  .text = "it waits for a pipe that other processes read too"})
 #define SHARED_DESCRIPTOR "it waits for a descriptor that other processes have too"
+#define LOCKS_BESIDE_KEPT "it waits for a lock, and has inherited files at home"
 #define LOOKS_AT_KEPT "it looks at an inherited descriptor through /dev/fd or /proc"
 
 struct tether {
@@ -60,7 +61,6 @@ struct tether {
 
 	struct call_queue queue;
 	bool has_lost_listener, has_refused_mapping, has_dialled_out, has_dialled_home;
-	bool has_locked; /* see tether_has_locked() */
 	ev_timer tick;
 
 	struct inspector numbers; /* for stat_calls.h */
@@ -250,7 +250,7 @@ void tether_note_awaited(struct tether *t, const struct awaited_input *a)
 void tether_pack(const struct tether *t, struct packer *p)
 {
 	pack_u64(p, streams_find_settled(t->streams));
-	pack_u8(p, t->has_locked);
+	pack_u8(p, t->input.has_locked);
 }
 
 void tether_unpack(struct tether *t, struct unpacker *u)
@@ -258,12 +258,12 @@ void tether_unpack(struct tether *t, struct unpacker *u)
 	if (!u->len)
 		return;
 	streams_note_settled(t->streams, unpack_u64(u));
-	t->has_locked = unpack_bool(u);
+	t->input.has_locked = unpack_bool(u);
 }
 
 bool tether_has_locked(const struct tether *t)
 {
-	return t->has_locked;
+	return t->input.has_locked;
 }
 
 void tether_note_lent(struct tether *t, unsigned int stream)
@@ -495,7 +495,7 @@ static void judge_lock(struct tether *t, struct call *c)
 {
 	const Mosix__JobSpec *spec = t->copy->spec;
 
-	t->has_locked = true;
+	t->input.has_locked = true;
 	if (directory_lock_is(&c->what))
 		return;
 	for (size_t i = 0; spec->automatic && i < spec->n_file_fds; i++) {
@@ -504,8 +504,11 @@ static void judge_lock(struct tether *t, struct call *c)
 			return;
 		}
 	}
-	if (job_copy_is_at_home(t->copy) ||
-	    !directory_lock_is_on_output(&c->what, streams_stdio(t->streams)))
+	c->is_judged = trapped_call_takes_turn(t->carried, &c->what);
+	if (c->is_judged)
+		c->verdict = (struct verdict){VERDICT_PULL, .text = LOCKS_BESIDE_KEPT};
+	else if (job_copy_is_at_home(t->copy) ||
+		 !directory_lock_is_on_output(&c->what, streams_stdio(t->streams)))
 		let_go_on(t, c);
 }
 
@@ -514,7 +517,7 @@ static void judge_file_call(struct tether *t, struct call *c)
 	const int fd = deputy_call_find_lent(&t->input, &c->what);
 
 	if (fd >= 0) {
-		t->has_locked |= deputy_call_is_lock(c->what.number);
+		t->input.has_locked |= deputy_call_is_lock(c->what.number);
 		c->is_judged = true;
 		c->verdict.kind = VERDICT_PULL;
 		snprintf(c->verdict.text, sizeof(c->verdict.text),
