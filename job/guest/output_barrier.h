@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps a job's output, posts and carried data ahead of what it does to files afterwards. Before mosix-mfs
- * passes a change or an unlock on, it connects to a socket of the guest and waits
+ * Keeps a job's output, posts and carried data ahead of what it does to files afterwards. Before
+ * mosix-mfs passes a change or an unlock on, it connects to a socket of the guest and waits
  * (mfsfuse/client/dispatch/output_barrier.h). The guest ends the connection once the deputy has
  * written all that the job had written by then. Until then it sends a byte each second.
  *

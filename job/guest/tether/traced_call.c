@@ -116,8 +116,7 @@ int traced_call_stop(struct traced_call *c, pid_t init)
 
 	if (thread_seize(tid, PTRACE_O_TRACESYSGOOD) < 0)
 		return is_traced_briefly(c, init) ? -EAGAIN : -EPERM;
-	is_in_call = thread_ask_to_stop(tid) == 0 &&
-		     traced_call_end_wait(c, -TETHER_RESTART, 0);
+	is_in_call = thread_ask_to_stop(tid) == 0 && traced_call_end_wait(c, -TETHER_RESTART, 0);
 	/* Otherwise it may wait in its next call, which only the guest could end. */
 	stop = is_in_call ? thread_wait_within(tid, STOP_SECONDS) : -ESRCH;
 	if (stop == INTERRUPT_STOP && thread_get_regs(tid, &c->regs) == 0)
@@ -130,9 +129,8 @@ int traced_call_stop(struct traced_call *c, pid_t init)
 static bool enter_call(struct traced_call *c, struct user_regs_struct *ret)
 {
 	const pid_t tid = c->shims.pid;
-	const int stop = thread_resume_to_call(tid) < 0
-				 ? -ESRCH
-				 : thread_wait_within(tid, STOP_SECONDS);
+	const int stop =
+		thread_resume_to_call(tid) < 0 ? -ESRCH : thread_wait_within(tid, STOP_SECONDS);
 
 	if (stop == CALL_STOP && thread_get_regs(tid, ret) == 0 && ret->rip == c->regs.rip &&
 	    ret->orig_rax == c->regs.orig_rax)
