@@ -77,10 +77,14 @@ instead of 0.
 Both *flock*(2) and *fcntl*(2) locks on files exclude processes on all nodes. A lock on a directory holds
 only on one node, so a job comes home to take one.
 
-Locks move with their job, even while others wait for them. The exception is a POSIX write lock, as of *lockf*(3). It
-cannot leave home while another program has the file open. It cannot come home while a program there has the file open,
-or while another job has locked a part of it. Nor can an open file description lock, unless its descriptor can both
-read and write. So a job that needs its home under such a lock may wait for good; use *flock*(2), or *mosix-run -h*.
+Locks move with their job, even while others wait for them. There are exceptions. A job that needs its home under such
+a lock may wait for good, so start it with *mosix-run -h*.
+
+- A POSIX write lock, as of *lockf*(3), cannot leave home while another program has the file open. It cannot come home
+  while a program there has the file open, or while another job has locked a part of it.
+- Other write locks cannot come home past such a program if the job has used O_DIRECT, or has set O_APPEND after the
+  *open*(2). Nor can an open file description lock, unless its descriptor can both read and write.
+- No write lock moves if its file is deleted, or if the job has locks of several kinds on that file.
 
 A client loses its locks if its connection is broken for a minute, or if *mosix-mfsd* dies. It then takes them again.
 If another process holds one by then, all further operations on that open file fail with "Input/output error".
