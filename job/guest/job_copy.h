@@ -24,6 +24,7 @@ struct job_copy {
 	struct container container;
 	pid_t init;              /* 0 = none */
 	bool stopped;            /* by a signal */
+	bool stops_for_deputy;   /* it has got SIGSTOP for that, and no stop has been reported */
 	struct stat_view view;   /* as its tether gives it */
 	bool has_own_numbers;    /* a process has seen this node's file numbers in spite of that */
 	bool watches_names;      /* at its last move, it waited for new files with inotify */

@@ -77,9 +77,8 @@ static struct {
 	Mosix__GuestExited exited;
 	int untold_stop; /* a signal */
 	uint64_t stop_fence;
-	uint64_t deputy_stop;  /* the last one that home has told us of (GuestSignal) */
-	bool must_confirm;     /* that one */
-	bool stops_for_deputy; /* mosix-init has yet to report the stop that this causes */
+	uint64_t deputy_stop; /* the last one that home has told us of (GuestSignal) */
+	bool must_confirm;    /* that one */
 } life = {.error_fd = -1, .init_fd = -1, .watch_fd = -1, .mounts_fd = -1};
 
 /* Returns true if there were any. */
@@ -473,10 +472,9 @@ static void on_main_status(struct guest *g, int status)
 		/* init reports the stop again after a move has restored a stopped job. */
 		if (!g->copy.stopped) {
 			streams_take_tty(g->streams);
-			life.untold_stop = life.stops_for_deputy && WSTOPSIG(status) == SIGSTOP
-						   ? LINK_STOPPED_WITH_DEPUTY
-						   : WSTOPSIG(status);
-			life.stops_for_deputy = false;
+			if (!g->copy.stops_for_deputy || WSTOPSIG(status) != SIGSTOP)
+				life.untold_stop = WSTOPSIG(status);
+			g->copy.stops_for_deputy = false;
 			life.stop_fence = carried_fence(g->carried);
 		}
 		g->copy.stopped = true;
@@ -599,10 +597,10 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 		return true;
 	if (tell_init(sig | reach)) {
 		/* The report of that stop comes before this signal, or never. */
-		if (sig == SIGCONT && life.stops_for_deputy) {
+		if (sig == SIGCONT && g->copy.stops_for_deputy) {
 			streams_await_signal(g->streams);
 			guest_job_read_state(g);
-			life.stops_for_deputy = false;
+			g->copy.stops_for_deputy = false;
 		}
 		g->copy.stopped &= sig != SIGCONT;
 		life.killed |= sig == SIGKILL;
@@ -681,7 +679,8 @@ static void stop_with_deputy(struct guest *g, uint64_t id)
 	if (!g->copy.stopped) {
 		if (!pass_signal(g, SIGSTOP, INIT_TO_GROUP))
 			return;
-		life.stops_for_deputy = true;
+		g->copy.stops_for_deputy = true;
+		streams_tell_deputy(g->streams, LINK_STOPPED, LINK_STOPPED_WITH_DEPUTY);
 	}
 	life.deputy_stop = id;
 	life.must_confirm = true;

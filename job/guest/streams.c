@@ -698,7 +698,8 @@ void streams_take_messages(struct streams *s)
 		if (f.kind == LINK_SIGNAL)
 			s->handlers->on_signal(s->arg, f.arg & (uint16_t)~LINK_SIGNAL_GROUP,
 					       f.arg & LINK_SIGNAL_GROUP);
-		else if (f.kind == LINK_CONT && (!f.arg || s->copy->stopped))
+		else if (f.kind == LINK_CONT &&
+			 (!f.arg || s->copy->stopped || s->copy->stops_for_deputy))
 			s->handlers->on_signal(s->arg, SIGCONT, true);
 		else if (f.kind == LINK_KILLED)
 			take_result(s, -(int64_t)f.arg);

@@ -415,6 +415,35 @@ def sigstop():
         equal(ended(p), -signal.SIGTERM, "status")
 
 
+def goes_on_after(signals, *command):
+    """Sends bursts of signals that end with SIGCONT. The job must write again after each."""
+    p = start(*command, stdout=subprocess.PIPE)
+    out = p.stdout.fileno()
+    os.read(out, 1)
+    for turn in range(60):
+        for sig in signals:
+            p.send_signal(sig)
+            if sig in (signal.SIGTTIN, signal.SIGTTOU):
+                wait_for(lambda: os.waitpid(p.pid, os.WUNTRACED | os.WNOHANG)[0], "mosix-run stopped")
+            elif sig == signal.SIGSTOP:
+                time.sleep(turn / 50000)
+        for _ in range(3):
+            if not select.select([out], [], [], 10 * PATIENCE)[0]:
+                raise Failed("the job does not continue in turn %d" % turn)
+            os.read(out, 65536)
+    p.kill()
+    p.wait()
+
+
+@check("a SIGCONT counts even if the next stop signal discards it, or if it overtakes the stop of orphans")
+def quick_stops():
+    if "MOSIX_CONTROL" in os.environ:
+        return  # this needs the real daemon, not the fake one
+    loop = "while echo; do sleep 0.005; done"
+    goes_on_after([signal.SIGTTOU, signal.SIGCONT] * 3, "sh", "-c", loop)
+    goes_on_after([signal.SIGSTOP, signal.SIGCONT], "--wait-all", "sh", "-c", "(%s) &" % loop)
+
+
 @check("kill -9 of mosix-run ends the job")
 def kill_deputy():
     mark = unique()

@@ -20,6 +20,7 @@ struct job_control {
 	int64_t stale_stop_ms;    /* until then, LINK_STOPPED belongs to a stop that is over */
 	int forwarded_stop;       /* SIGTTIN or SIGTTOU, if the job has got it from us */
 	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
+	bool awaits_cont;         /* a SIGCONT is pending, unless a stop signal has discarded it */
 	bool cont_under_way;      /* a report that arrives meanwhile is older than our SIGCONT */
 	bool cont_again;          /* repeat LINK_CONT once the job has all keys: ^Z may be one */
 	bool is_killed;
@@ -42,6 +43,7 @@ void job_control_free(struct job_control *j)
 static void continue_job(struct job_control *j)
 {
 	j->forwarded_stop = 0;
+	j->awaits_cont = false;
 	terminal_tell_ground(j->parts.terminal);
 	endpoint_control_put(j->parts.ep, LINK_CONT, 0, NULL, 0);
 	j->cont_again = !endpoint_is_flushed(j->parts.ep, LINK_TTY_IN);
@@ -79,6 +81,7 @@ void job_control_stop(struct job_control *j, int sig, bool group)
 	outputs_flush(j->parts.outputs);
 	j->stop_deadline_ms = 0;
 	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
+	j->awaits_cont = !j->is_killed;
 	if (j->is_killed || is_pending(SIGCONT))
 		return;
 	terminal_set_cooked(j->parts.terminal);
@@ -87,7 +90,8 @@ void job_control_stop(struct job_control *j, int sig, bool group)
 		group = terminal_is_foreground(j->parts.terminal);
 	stop_self(sig, group);
 	/* The kernel does not stop an orphaned process group. Continue the job in that case. */
-	j->stopped_self = is_pending(SIGCONT);
+	j->stopped_self = is_pending(SIGCONT) || is_pending(SIGTSTP) || is_pending(SIGTTIN) ||
+			  is_pending(SIGTTOU);
 	if (j->stopped_self)
 		return;
 	if (is_terminal_stop(sig))
@@ -102,9 +106,13 @@ void job_control_note_kill(struct job_control *j)
 
 void job_control_note_signal(struct job_control *j, int sig, bool is_ignored)
 {
+	const bool is_stop = sig == SIGTSTP || is_terminal_stop(sig);
+
+	if (is_stop && j->awaits_cont)
+		job_control_on_continued(j);
 	if (is_terminal_stop(sig))
 		j->forwarded_stop = sig;
-	j->cont_under_way &= sig != SIGTSTP && !is_terminal_stop(sig);
+	j->cont_under_way &= !is_stop;
 	if (sig == SIGTSTP && !is_ignored)
 		j->stop_deadline_ms =
 			clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
@@ -117,7 +125,8 @@ void job_control_on_stopped(struct job_control *j, int sig)
 
 	/* Home has stopped the job because we were stopped, and we run again. */
 	if (sig == LINK_STOPPED_WITH_DEPUTY) {
-		if (!is_pending(SIGCONT))
+		j->awaits_cont = is_pending(SIGCONT);
+		if (!j->awaits_cont)
 			endpoint_control_put(j->parts.ep, LINK_CONT, LINK_CONT_IF_STOPPED, NULL, 0);
 		return;
 	}

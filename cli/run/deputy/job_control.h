@@ -26,7 +26,7 @@ struct job_control *job_control_new(struct job_control_parts parts);
 void job_control_free(struct job_control *j);
 
 /*
- * Call it after a signal went to the job. After a SIGTSTP that the caller has not ignored, the
+ * Call it before a signal goes to the job. After a SIGTSTP that the caller has not ignored, the
  * deputy will stop soon, even without the job's report.
  */
 void job_control_note_signal(struct job_control *j, int sig, bool is_ignored);
