@@ -596,8 +596,8 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 	if (sig < 1 || sig > 64 || !g->copy.init)
 		return true;
 	if (tell_init(sig | reach)) {
-		/* The report of that stop comes before this signal, or never. */
-		if (sig == SIGCONT && g->copy.stops_for_deputy) {
+		/* The report of an earlier stop comes before this signal, or never. */
+		if (sig == SIGCONT && !g->copy.stopped) {
 			streams_await_signal(g->streams);
 			guest_job_read_state(g);
 			g->copy.stops_for_deputy = false;
