@@ -77,8 +77,7 @@ static struct home_mount *mount_by_id(const struct home_mounts *m, uint64_t id)
 	return NULL;
 }
 
-/* Returns the id of the job's mount that has the file, or that an adopted file counts as lying on.
- */
+/* Returns the id of the job's mount that has the file. An adopted file's mark names that mount. */
 static uint64_t find_mount_id(const struct open_files_job *job, const struct home_mounts *m,
 			      const struct statx *st)
 {

@@ -14,8 +14,9 @@
 
 /*
  * Makes @description ready to replace the descriptor @number of process @pid in @cgroup: gives it
- * the same offset and flags. If it @is_written by the server, its O_APPEND stays. Returns 0
- * or a negative errno: -EMEDIUMTYPE if it is another file, or was opened in another way.
+ * the same offset and flags. @is_written says that the server writes through it, so O_APPEND may
+ * not change. Returns 0 or a negative errno: -EMEDIUMTYPE if it is another file, or was opened in
+ * another way.
  */
 int adoption_prepare(const char *cgroup, pid_t pid, int number, int description, bool is_written);
 /* Replaces the descriptor. Call it inside thread_stops_call(). Returns 0 or a negative errno. */

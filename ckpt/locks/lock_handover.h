@@ -24,9 +24,9 @@ struct lock_offers {
 	struct err refusal; /* why a lock cannot leave, or empty */
 };
 
-/* What a worker at home has got from the server. The caller sets the first member. */
+/* Holds the connection and the descriptions that a worker at home gets from the server. */
 struct lock_loans {
-	int connection;    /* at first -1; the caller closes it */
+	int connection;    /* the caller sets it to -1 at first, and closes it */
 	int *descriptions; /* to adopt, or -1, by the index of their offers */
 	size_t count, size;
 };

@@ -16,7 +16,7 @@
 /* The stop at the entry or exit of a call, with PTRACE_O_TRACESYSGOOD. */
 #define CALL_STOP (SIGTRAP | 0x80)
 
-/* mosixd's threads of this name trace deputies. What they trace counts as exited here. */
+/* mosixd's threads of this name trace deputies. This module treats their tracees as exited. */
 #define HOLD_TRACER_NAME "mosix-tracer"
 
 struct thread_stop {

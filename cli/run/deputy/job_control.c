@@ -80,8 +80,8 @@ void job_control_stop(struct job_control *j, int sig, bool group)
 	home_exchange(j->parts.home);
 	outputs_flush(j->parts.outputs);
 	j->stop_deadline_ms = 0;
-	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
 	j->awaits_cont = !j->is_killed;
+	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
 	if (j->is_killed || is_pending(SIGCONT))
 		return;
 	terminal_set_cooked(j->parts.terminal);

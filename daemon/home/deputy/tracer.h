@@ -25,7 +25,7 @@ struct tracer_task {
 	int stops;   /* a pipe that does not block, and stays open */
 };
 
-/* Is written to that pipe repeatedly, until the stop is confirmed, over, or some seconds old. */
+/* The tracer repeats this on that pipe until the stop is confirmed, over, or some seconds old. */
 struct tracer_stop {
 	uint64_t job, id;
 };
