@@ -92,6 +92,13 @@ static bool is_on_own_mount(const struct look *l, const struct statx *st)
 	return adopted.has_name && mount_table_by_id(&l->mounts, adopted.mount);
 }
 
+static bool appends(struct holding *h)
+{
+	const char *info = h->kind == HOLDS_DESCRIPTOR ? holding_info(h) : NULL;
+
+	return info && number_after(info, "\nflags:", 8) & O_APPEND;
+}
+
 /* Returns -ESRCH if the process no longer holds the file. */
 static int check_path(struct look *l, struct holding *h, const char *name)
 {
@@ -117,6 +124,9 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 		look_report(l, RESOURCE_THREAD_FILE, h, NULL);
 	else if ((lacking = user_rights_lacking(h->pid, link.s, name, &st)))
 		look_report(l, RESOURCE_FORBIDDEN_FILE, h, lacking);
+	else if (S_ISREG(st.stx_mode) && !mount_table_by_id(&l->mounts, st.stx_mnt_id) &&
+		 appends(h))
+		look_report(l, RESOURCE_ADOPTED_APPEND, h, NULL);
 	return 0;
 }
 

@@ -106,6 +106,10 @@ static const struct {
 		"{process} uses the device {file} {use}: devices cannot move, close it."},
 	[RESOURCE_FOREIGN_MOUNT] = {ALWAYS(REFUSES),
 		"{process} has {file} {use}, which is not on a mount of the job: close it."},
+	/* The write tracker knows a job's short-lived processes only by the job's own mounts. */
+	[RESOURCE_ADOPTED_APPEND] = {FOR(0, REFUSES, 0, 0),
+		"{process} has brought its lock on {file} home, and a restore could not undo what "
+		"it appends there: open the file without >> or O_APPEND, or move the job away."},
 	[RESOURCE_LARGE_DELETED] = {ALWAYS(REFUSES),
 		"{process} has the deleted file {file} {use}, which takes more than 1 GiB: "
 		"close it."},

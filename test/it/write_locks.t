@@ -155,6 +155,22 @@ try "so does closing the files after another move home" comes_and_closes
 job=dies
 try "so does its death at home" dies
 
+appends() {
+	job_dir "$job"
+	job_start "$job" -n n2 -- "sh -c 'exec 9>>log; flock 9; echo ready; until [ -e stop ]; do sleep 0.05; done'"
+	wait_for 30 job_more_lines "$job" 0
+	here 'exec 9<log; touch waits; flock 9' &
+	wait_for 20 here 'test -e waits'
+	job_move "$job" n1
+	assert_match "$(here "mosixctl checkpoint $(job_id "$job") saved" 2>&1)" 'brought its lock on .*/log home'
+	job_move "$job" n2
+	here "mosixctl checkpoint $(job_id "$job") saved && touch stop"
+	job_wait "$job" 20
+	wait $!
+}
+job=appends
+try "a job that appends to such a file is saved only away from home" appends
+
 job=awaited-away kinds='flock ofd posix' places=away
 try_or_end "a rival on another node waits for all three kinds" begin n2
 try "the job keeps them when its move home fails" aborted n1 destination.restored error
