@@ -251,8 +251,8 @@ and free memory.
 *--no-tether*
 	Switch off the _tether_, which sends some of the job's system calls to its home. The job then uses the
 	loopback and unix sockets of whichever node it runs on, and can signal only
-	its own processes. A move then resets its CPU clocks, and changes the device and inode numbers of its
-	files. A program that installs a *seccomp*(2) listener needs this option.
+	its own processes. A move then resets its CPU clocks, and changes its count of CPUs and the device and inode
+	numbers of its files. A program that installs a *seccomp*(2) listener needs this option.
 
 *--own-ipc*
 	With *--home*: give the job its own System V IPC, as other jobs have. A checkpoint cannot hold home's.

@@ -29,7 +29,7 @@ OpenMP and BLAS start a thread for each CPU of home, and can be very slow on a n
 *OMP_NUM_THREADS* if you run several such programs at once.
 
 The commands of MOSIX work inside a family, except those that change a node. Jobs that they start are children too,
-unless they are detached. Such a job counts the CPUs of its own node.
+unless they are detached.
 
 # POOL SIZES
 
@@ -133,8 +133,6 @@ _/dev/shm_ only with *--roll-back*. It never resets System V semaphores or messa
 - Send SIGKILL to a child from inside the job. From outside it hits the deputy, and the child's last output is lost.
 - In a child, _/proc_ lists only its own processes. In the parent job, it lists the deputy in place of the child.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
-- On a node with other CPUs than home, _/proc/stat_ stands still, and _/sys_ shows no caches.
-  *sched_getcpu*(3) and *nproc --all* include the CPUs of a larger node.
 - A child may miss a brief write to a file that it has mapped.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
 - Connections to other machines come from the child's node.

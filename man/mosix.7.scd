@@ -115,7 +115,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Reads the boot ID, or the start time of a process
 :  It gets its node's boot ID, and the time of the last move or restore.
 |  Counts its CPUs
-:  It gets those of its present node, so count them only once. *mosix-spread*(7) has other rules.
+:  It gets the same answer on every node (DIFFERENT CPUS). On a node with other CPUs, _/proc/stat_ stands still, and
+   _/sys_ shows no caches. *sched_getcpu*(3), *nproc --all* and _/proc/self/status_ may show that node's CPUs.
 |  Holds a deleted file
 :  It gets a copy, with another inode number and the job's user as owner.
 |  Holds an ended TCP connection, or a unix socket whose name was removed
@@ -290,6 +291,9 @@ Locks usually move with the job, and are never free meanwhile. Balancing does no
 without *--net*, so that its clients find it. The destination needs free memory for the whole job.
 
 # DIFFERENT CPUS
+
+A job counts the CPUs of its home, wherever it runs. If you have queued it or chosen its node (*-n*, *-r*), it counts
+those of the node where it has started.
 
 A job cannot move to a CPU that lacks a feature of its earlier CPUs, because its programs may use that feature.
 So once it has run on a better CPU, it cannot move back, not even to its home. *mosixctl nodes -l* shows which nodes can

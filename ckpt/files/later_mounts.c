@@ -168,9 +168,18 @@ static bool is_missing(const struct mount_table *node, const struct mount_table 
 	       ((at_home && mount_point_is_valid(m->point)) || sees_below(node, job, m));
 }
 
-static bool is_stale(const struct mount_table *home, const struct mountinfo *of_job)
+/* A job may have a file system there, with files that describe another node's CPUs. */
+static bool shows_seen_cpus(const struct mount_table *job, const struct mountinfo *m)
 {
-	return of_job->shared && !has_equal(home, of_job, false);
+	const struct mountinfo *cpus = mount_table_at(job, CPU_TOPOLOGY_DIR "/cpu");
+
+	return cpus && (path_is_within(m->point, cpus->point) || m->device == cpus->device);
+}
+
+static bool is_stale(const struct mount_table *home, const struct mount_table *job,
+		     const struct mountinfo *m)
+{
+	return m->shared && !has_equal(home, m, false) && !shows_seen_cpus(job, m);
 }
 
 static uint64_t flags_of_rule(const Mosix__MountRule *rule)
@@ -206,22 +215,14 @@ static bool is_bind(const struct mountinfo *m)
 	return m->shared && !path_is_of_node(m->point) && !is_cover(m);
 }
 
-/* A family's child may have a file system there, with files that describe its home's CPUs. */
-static bool shows_home_cpus(const struct mount_table *job, const struct mountinfo *m)
-{
-	const struct mountinfo *cpus = mount_table_at(job, CPU_TOPOLOGY_DIR "/cpu");
-
-	return cpus && (path_is_within(m->point, cpus->point) || m->device == cpus->device);
-}
-
 static bool is_stale_away(const Mosix__MountRules *rules, const struct mount_table *node,
 			  const struct mount_table *job, const struct mountinfo *m)
 {
 	if (is_bind(m))
 		return !find_rule(rules, m->point);
-	if (shows_home_cpus(job, m))
+	if (shows_seen_cpus(job, m))
 		return false;
-	return is_cover(m) ? !mount_table_at(node, m->point) : is_stale(node, m);
+	return is_cover(m) ? !mount_table_at(node, m->point) : is_stale(node, job, m);
 }
 
 /*
@@ -276,7 +277,7 @@ unsigned int later_mounts_compare(const struct mount_table *home, const struct m
 		found |= is_missing(home, job, &home->lines[i], true) ? LATER_MOUNTS_MISSING : 0;
 	for (const struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
 		found |= wanted_flags(rules, m) != flags_of_mount(m) ? LATER_MOUNTS_MISSING : 0;
-		found |= is_stale(home, m) ? LATER_MOUNTS_STALE : 0;
+		found |= is_stale(home, job, m) ? LATER_MOUNTS_STALE : 0;
 	}
 	return found;
 }
@@ -515,7 +516,7 @@ static int update_at_home(struct update *u, int self)
 		return r;
 	u->rules = mount_rules_of(&u->home_after);
 	for (size_t i = u->of_job.count; i-- > 0;) {
-		if (is_stale(&u->home_after, &u->of_job.lines[i]))
+		if (is_stale(&u->home_after, &u->of_job, &u->of_job.lines[i]))
 			remove_mount(u, &u->of_job.lines[i]);
 		else
 			adjust_flags(u, &u->of_job.lines[i]);

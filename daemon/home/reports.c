@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/job_search.h"
@@ -20,7 +21,7 @@
 #include "daemon/home/start/start_order.h"
 #include "daemon/home/warnings.h"
 
-static void on_started(struct job *j, struct node *n, const Mosix__GuestStartResult *m)
+static void on_started(struct job *j, struct node *n, Mosix__GuestStartResult *m)
 {
 	struct err e;
 
@@ -28,6 +29,8 @@ static void on_started(struct job *j, struct node *n, const Mosix__GuestStartRes
 	if (n)
 		(void)job_note_cpu(j, node_info(n));
 	j->start.lacked_memory = m->lacks_memory && !j->spec->automatic;
+	if (!j->spec->seen_cpus)
+		j->spec->seen_cpus = steal_ptr(m->cpus);
 	JOB_STEP(j, RUNS);
 	save_notice_restored(j);
 	if (j->life.is_killed)

@@ -13,7 +13,7 @@
 #include "daemon/mfs/sealed_trees.h"
 #include "daemon/moves/move_priv.h"
 #include "daemon/tunnels/forwarded_ports.h"
-#include "job/cpus/home_cpus.h"
+#include "job/cpus/seen_cpus.h"
 
 /* Such a job may crowd another node for a while, or a full queue would never let it go. */
 static bool must_leave(const Mosix__Decision *why)
@@ -30,7 +30,7 @@ static void send_prepare_now(struct move *mv, uint32_t node)
 	m.has_source = true;
 	m.spec = mv->job->spec;
 	sealed_trees_update(mv->d, m.spec);
-	home_cpus_describe(m.spec);
+	seen_cpus_update(m.spec, false);
 	m.spec->has_user_placed = true;
 	m.spec->user_placed = !m.spec->automatic && (!mv->who.by_daemon || m.spec->n_allowed);
 	m.source = mv->machine.source;

@@ -38,7 +38,7 @@
 #include "job/container/job_spec.h"
 #include "job/container/memory_use.h"
 #include "job/container/shm_delivery.h"
-#include "job/cpus/home_cpus.h"
+#include "job/cpus/seen_cpus.h"
 #include "job/guest/carried/deputy_fds.h"
 #include "job/guest/carried/travel.h"
 #include "job/guest/children.h"
@@ -136,7 +136,9 @@ static void send_started(struct guest *g, const struct guest_event *ev)
 	m.job = g->copy.job;
 	m.gen = g->copy.gen;
 	m.pid = (int32_t)g->copy.init;
+	m.cpus = seen_cpus_of_first_copy(g->copy.spec, job_copy_is_at_home(&g->copy));
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_START_RESULT, &m.base);
+	msg_free(m.cpus);
 }
 
 static void on_program_started(struct guest *g)
@@ -300,7 +302,7 @@ static int prepare_container(void *arg, pid_t init, struct err *e)
 	if (r < 0)
 		return r;
 	if (!job_copy_is_at_home(&g->copy))
-		return home_cpus_cover_files(g->copy.spec, init, e);
+		return seen_cpus_cover_files(g->copy.spec, init, e);
 	r = splitter_start(&g->copy, g->daemon, streams_stdio(g->streams), e);
 	return r < 0 ? r : watcher_process_start(&g->copy, init, e);
 }
@@ -384,7 +386,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 			return r;
 	child[INIT_BUNDLE_FD] = carried < 0 ? bundle : carried;
 	/* A waiting mosix-init has no /proc yet, in which files could be covered. */
-	if (s.at_home || !home_cpus_differ_in_files(g->copy.spec))
+	if (s.at_home || !seen_cpus_differ_in_files(g->copy.spec))
 		s.ready = copy_container_init();
 	s.tty = streams_stdio(g->streams)->slave_path;
 	r = container_start(&g->copy.container, &s, &g->copy.init, &life.error_fd, e);

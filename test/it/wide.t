@@ -254,6 +254,31 @@ files_of_home() {
 }
 try "the kernel's files show a child the CPUs of home, from its start or its move until it comes home" files_of_home
 
+# counts_on_tour OPTIONS NODE...: prints what a job counts at its start, and after its move to each node
+counts_on_tour() {
+	family <<-SH | xargs
+		$(counter)
+		mosix-run -J tour $1 bash -c 'for i in start ${*:2}; do until rm \$i 2>/dev/null; do sleep 0.02; done; count; touch seen; done' &
+		for node in start ${*:2}; do
+			[ \$node = start ] || mosixctl migrate \$! \$node >/dev/null
+			touch \$node
+			until rm seen 2>/dev/null; do sleep 0.02; done
+		done
+		wait
+	SH
+}
+
+ordinary_jobs() {
+	local own small
+	own=$(lab sh n2 getconf _NPROCESSORS_ONLN),$(lab sh n2 getconf _NPROCESSORS_CONF)
+	small=1,1,$own
+	with_small_n2
+	home_has_cpus 0-7
+	assert_eq "$(counts_on_tour '' n2 n3 n1 | tr ' ' '\n' | uniq -c | xargs)" "4 $cpus,$cpus,8,8" "a job of home"
+	assert_match "$(counts_on_tour '-n n2' n3 n1 n2)" "^$small $small ${small%,*},[0-9]+ $small\$" "a job that starts on n2"
+}
+try "an ordinary job counts the CPUs of home, or of the node on which its user has started it, wherever it moves" ordinary_jobs
+
 binds_threads() {
 	assert_eq "$(family <<-'SH' | xargs
 		cc -xc -fopenmp -o .bin/places - <<'C'

@@ -285,6 +285,7 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	s->pid = saved->pid;
 	s->parent_pid = saved->parent_pid;
 	SWAP(s->pids, saved->pids);
+	SWAP(s->seen_cpus, saved->seen_cpus);
 	s->has_restore_id = s->has_unfiltered = true;
 	s->unfiltered = is_unfiltered(saved);
 	s->former_output = save_notice_path(saved);

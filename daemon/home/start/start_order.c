@@ -34,7 +34,7 @@
 #include "daemon/home/start/spec.h"
 #include "daemon/mfs/barrier.h"
 #include "daemon/mfs/sealed_trees.h"
-#include "job/cpus/home_cpus.h"
+#include "job/cpus/seen_cpus.h"
 #include "policy/balance/balance.h"
 #include "policy/reconcile.h"
 
@@ -251,7 +251,7 @@ static int send_start(struct job *j)
 	m.gen = j->copy.gen;
 	m.spec = j->spec;
 	sealed_trees_update(j->d, m.spec);
-	home_cpus_describe(m.spec);
+	seen_cpus_update(m.spec, job_is_starting(j) && !j->spec->restore_file);
 	m.placed = j->placement.by_policy && j->copy.node != j->d->config.self;
 	m.claimed_load = j->placement.claimed_load;
 	m.has_deputy = j->copy.node == j->d->config.self;

@@ -29,7 +29,7 @@
 #include "common/system/freeze_mark.h"
 #include "job/container/job_spec.h"
 #include "job/container/usage.h"
-#include "job/cpus/home_cpus.h"
+#include "job/cpus/seen_cpus.h"
 #include "job/guest/carried/deputy_fds.h"
 #include "job/guest/carried/travel.h"
 #include "job/guest/event_loop.h"
@@ -211,8 +211,8 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	if (!cgroup_is_frozen(cgroup) && cgroup_freeze(cgroup, FREEZE_MS) < 0)
 		return err_set(e, -EIO, "the restored job cannot be frozen");
 	r = job_copy_is_at_home(&g->copy) ? 0 : filter_check(cgroup, init, e);
-	if (r >= 0 && !job_copy_is_at_home(&g->copy))
-		r = home_cpus_cover_files(g->copy.spec, init, e);
+	if (r >= 0)
+		r = seen_cpus_cover_files(g->copy.spec, init, e);
 	if (r >= 0)
 		r = tether_check(g->tether, e);
 	if (r < 0)

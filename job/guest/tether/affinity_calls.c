@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Translates sets of CPUs between home and this node, in the judge; see affinity_calls.h. */
+/* Translates sets of CPUs between the job's view and this node, in the judge; see affinity_calls.h.
+ */
 #include "job/guest/tether/affinity_calls.h"
 
 #include <errno.h>
@@ -10,7 +11,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/system/proc.h"
-#include "job/cpus/home_cpus.h"
+#include "common/system/scheduling.h"
+#include "job/cpus/seen_cpus.h"
 
 struct search {
 	pid_t inner;
@@ -59,8 +61,8 @@ static struct cpu_mask translate(const struct cpu_mask *set, const struct cpu_ma
 struct request {
 	const struct held_call *call;
 	pid_t target;
-	size_t room, size;          /* of the caller's set, and of that of home's kernel */
-	struct cpu_mask home, here; /* all that the job may use */
+	size_t room, size; /* of the caller's set, and of that of the kernel that it sees */
+	struct cpu_mask seen, here; /* all that the job may use */
 };
 
 /* Fills all the room, because libnuma makes its sets for this node's files no larger. */
@@ -74,7 +76,7 @@ static bool get_set(const struct job_copy *c, const struct request *q, int *ret)
 							   : cpu_mask_get(q->target, &set);
 	if (*ret != 0)
 		return true;
-	set = translate(&set, &q->here, &q->home);
+	set = translate(&set, &q->here, &q->seen);
 	memory = held_call_open_memory(q->call, tasks_namespace(c->init, "pid"));
 	if (memory < 0)
 		return false;
@@ -84,8 +86,8 @@ static bool get_set(const struct job_copy *c, const struct request *q, int *ret)
 
 static bool change_set(const struct job_copy *c, const struct request *q, int *ret)
 {
-	const struct cpu_mask online = home_cpus_mask(c->spec->home_cpus->online);
-	struct cpu_mask wanted = {0}, set, seen;
+	const struct cpu_mask online = seen_cpus_mask(c->spec->seen_cpus->online);
+	struct cpu_mask wanted = {0}, set, read_back;
 
 	*ret = -EFAULT;
 	if (!held_call_read(q->call, q->call->args[2], &wanted, MIN(q->room, q->size)))
@@ -94,27 +96,29 @@ static bool change_set(const struct job_copy *c, const struct request *q, int *r
 	*ret = -EINVAL;
 	if (!cpu_mask_size(&wanted))
 		return true;
-	set = translate(&wanted, &q->home, &q->here);
-	seen = translate(&set, &q->here, &q->home);
+	set = translate(&wanted, &q->seen, &q->here);
+	read_back = translate(&set, &q->here, &q->seen);
 	*ret = 0;
-	return cpu_mask_is_equal(&seen, &wanted) && cpu_mask_set(q->target, &set) == 0;
+	if (!cpu_mask_is_equal(&read_back, &wanted) && c->spec->seen_cpus->are_homes &&
+	    !job_copy_is_at_home(c))
+		return false;
+	return cpu_mask_set(q->target, &set) == 0;
 }
 
 bool affinity_call_make(const struct job_copy *c, const struct held_call *call, int *ret)
 {
-	const Mosix__HomeCpus *home = c->spec->home_cpus;
+	const Mosix__SeenCpus *seen = c->spec->seen_cpus;
 	struct request q = {
 		.call = call,
 		.target = find_target(c, call),
 		.room = (uint32_t)call->args[1],
-		.size = roundup(MIN(home->possible.len, sizeof(q.home)), sizeof(long)),
-		.home = home_cpus_mask(home->allowed),
+		.size = roundup(MIN(seen->possible.len, sizeof(q.seen)), sizeof(long)),
+		.seen = seen_cpus_mask(seen->allowed),
 	};
 
 	*ret = -ESRCH;
 	if (q.target <= 0)
 		return q.target == 0;
-	if (cpu_mask_get(0, &q.here) < 0)
-		return false;
+	(void)scheduling_cpus(c->spec->scheduling, job_copy_is_at_home(c), &q.here);
 	return call->number == SYS_sched_getaffinity ? get_set(c, &q, ret) : change_set(c, &q, ret);
 }

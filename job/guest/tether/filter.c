@@ -25,7 +25,7 @@
 #include "common/array.h"
 #include "job/carried/filter_words.h"
 #include "job/container/descriptor_spec.h"
-#include "job/cpus/home_cpus.h"
+#include "job/cpus/seen_cpus.h"
 #include "job/guest/lent_files.h"
 #include "job/guest/tether/shared_input.h"
 
@@ -322,7 +322,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, stand_ins);
 	if (holds_sharing && job_copy_carries(c))
 		APPEND(ret, count, accepts);
-	if (is_away && home_cpus_differ_in_set(spec))
+	if (seen_cpus_differ_in_set(spec, !is_away))
 		APPEND(ret, count, affinities);
 	if (!is_away && spec->automatic)
 		APPEND(ret, count, new_programs);

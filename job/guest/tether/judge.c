@@ -547,7 +547,7 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 	} else if (call->number == SYS_sched_getaffinity || call->number == SYS_sched_setaffinity) {
 		if (affinity_call_make(c, call, &t.verdict->result))
 			t.verdict->kind = VERDICT_DONE;
-		else
+		else if (!job_copy_is_at_home(c))
 			pull(&t, "needs the CPUs of its home for sched_%saffinity()",
 			     call->number == SYS_sched_getaffinity ? "get" : "set");
 	} else if (tether_is_ipc_call(call->number)) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Describes home's CPUs, and writes the kernel's files from that on other nodes; see home_cpus.h.
- */
-#include "job/cpus/home_cpus.h"
+/* Describes a node's CPUs, and writes the kernel's files from that elsewhere; see seen_cpus.h. */
+#include "job/cpus/seen_cpus.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -59,36 +58,57 @@ static uint64_t boot_time(void)
 	return (uint64_t)(now.tv_sec - up.tv_sec - (now.tv_nsec < up.tv_nsec));
 }
 
-void home_cpus_describe(Mosix__JobSpec *spec)
+static Mosix__SeenCpus *describe(const Mosix__JobSpec *spec, bool at_home)
 {
-	Mosix__HomeCpus m = MOSIX__HOME_CPUS__INIT;
+	Mosix__SeenCpus m = MOSIX__SEEN_CPUS__INIT;
+	const struct cpus *own = read_own();
 	uint32_t cores[CPU_MASK_BITS];
-	const struct cpus *own;
 	struct cpu_mask allowed;
 
-	msg_free(steal_ptr(spec->home_cpus));
-	if (!spec->automatic)
-		return;
-	own = read_own();
-	(void)scheduling_cpus(spec->scheduling, true, &allowed);
-	m.has_allowed = m.has_online = m.has_possible = m.has_boot_time = true;
+	(void)scheduling_cpus(spec->scheduling, at_home, &allowed);
+	m.has_are_homes = m.are_homes = at_home;
+	m.has_allowed = m.has_online = m.has_possible = true;
 	m.allowed = bytes_of(&allowed);
 	m.online = bytes_of(&own->online.cpus);
 	m.possible = bytes_of(&own->possible);
-	m.boot_time = boot_time();
 	m.cores = cores;
 	CPU_MASK_EACH (cpu, &own->online.cpus)
 		cores[m.n_cores++] = own->online.core[cpu];
-	if (m.allowed.len && m.online.len && m.possible.len)
-		spec->home_cpus = msg_copy(&m.base);
+	return m.allowed.len && m.online.len && m.possible.len ? msg_copy(&m.base) : NULL;
+}
+
+/* The parent of a family never leaves home. */
+static bool lacks_cpus(const Mosix__JobSpec *spec)
+{
+	return !spec->seen_cpus && spec->tethered && !spec->resident &&
+	       (spec->automatic || !spec->spread);
+}
+
+void seen_cpus_update(Mosix__JobSpec *spec, bool is_new)
+{
+	const bool takes_nodes = is_new && !spec->automatic && (spec->user_placed || spec->queue);
+
+	if (is_new || spec->automatic)
+		msg_free(steal_ptr(spec->seen_cpus));
+	if (lacks_cpus(spec) && !takes_nodes)
+		spec->seen_cpus = describe(spec, true);
+	if (spec->seen_cpus) {
+		spec->seen_cpus->has_boot_time = true;
+		spec->seen_cpus->boot_time = boot_time();
+	}
+}
+
+Mosix__SeenCpus *seen_cpus_of_first_copy(const Mosix__JobSpec *spec, bool at_home)
+{
+	return lacks_cpus(spec) ? describe(spec, at_home) : NULL;
 }
 
 /* sched_getcpu() gives this node's numbers, and arrays have a place for each possible CPU. */
-static void unpack_cpus(const Mosix__HomeCpus *m, const struct cpus *own, struct cpus *ret)
+static void unpack_cpus(const Mosix__SeenCpus *m, const struct cpus *own, struct cpus *ret)
 {
 	size_t i = 0;
 
-	*ret = (struct cpus){home_cpus_mask(m->possible), {.cpus = home_cpus_mask(m->online)}};
+	*ret = (struct cpus){seen_cpus_mask(m->possible), {.cpus = seen_cpus_mask(m->online)}};
 	CPU_MASK_EACH (cpu, &own->possible)
 		cpu_mask_add(&ret->possible, cpu);
 	CPU_MASK_EACH (cpu, &ret->online.cpus) {
@@ -98,28 +118,29 @@ static void unpack_cpus(const Mosix__HomeCpus *m, const struct cpus *own, struct
 	}
 }
 
-bool home_cpus_differ_in_set(const Mosix__JobSpec *spec)
+bool seen_cpus_differ_in_set(const Mosix__JobSpec *spec, bool at_home)
 {
-	struct cpu_mask here, home;
+	struct cpu_mask here, seen;
 
-	if (!spec->home_cpus || cpu_mask_get(0, &here) < 0)
+	if (!spec->seen_cpus)
 		return false;
-	home = home_cpus_mask(spec->home_cpus->allowed);
-	return !cpu_mask_is_equal(&here, &home);
+	(void)scheduling_cpus(spec->scheduling, at_home, &here);
+	seen = seen_cpus_mask(spec->seen_cpus->allowed);
+	return !cpu_mask_is_equal(&here, &seen);
 }
 
-bool home_cpus_differ_in_files(const Mosix__JobSpec *spec)
+bool seen_cpus_differ_in_files(const Mosix__JobSpec *spec)
 {
 	const struct cpus *own;
-	struct cpus home;
+	struct cpus seen;
 
-	if (!spec->home_cpus)
+	if (!spec->seen_cpus)
 		return false;
 	own = read_own();
-	unpack_cpus(spec->home_cpus, own, &home);
-	return !cpu_mask_is_equal(&own->possible, &home.possible) ||
-	       !cpu_mask_is_equal(&own->online.cpus, &home.online.cpus) ||
-	       memcmp(own->online.core, home.online.core, sizeof(home.online.core)) != 0;
+	unpack_cpus(spec->seen_cpus, own, &seen);
+	return !cpu_mask_is_equal(&own->possible, &seen.possible) ||
+	       !cpu_mask_is_equal(&own->online.cpus, &seen.online.cpus) ||
+	       memcmp(own->online.core, seen.online.core, sizeof(seen.online.core)) != 0;
 }
 
 /* ------------------------------------------------------------------ the files */
@@ -153,13 +174,13 @@ static bool write_list(const char *name, const struct cpu_mask *m)
 }
 
 /* Writes "00000000,0000010f". */
-static bool write_bits(const char *name, const struct cpu_mask *m, const struct cpus *home)
+static bool write_bits(const char *name, const struct cpu_mask *m, const struct cpus *seen)
 {
 	FILE *f = fopen(name, "we");
 
 	if (!f)
 		return false;
-	for (size_t i = roundup(cpu_mask_size(&home->possible), sizeof(uint32_t)); i-- > 0;)
+	for (size_t i = roundup(cpu_mask_size(&seen->possible), sizeof(uint32_t)); i-- > 0;)
 		fprintf(f, "%02x%s", m->bytes[i], i && i % sizeof(uint32_t) == 0 ? "," : "");
 	fputc('\n', f);
 	return close_file(f);
@@ -174,51 +195,51 @@ static bool write_number(const char *name, unsigned int number)
 }
 
 /* Linux shows such a set in both forms. */
-static bool write_set(const char *set, const struct cpu_mask *m, const struct cpus *home)
+static bool write_set(const char *set, const struct cpu_mask *m, const struct cpus *seen)
 {
 	char bits[64], list[64];
 
 	snprintf(bits, sizeof(bits), "topology/%s", set);
 	snprintf(list, sizeof(list), "topology/%s_list", set);
-	return write_bits(bits, m, home) && write_list(list, m);
+	return write_bits(bits, m, seen) && write_list(list, m);
 }
 
-static bool write_topology(const struct cpus *home, unsigned int cpu)
+static bool write_topology(const struct cpus *seen, unsigned int cpu)
 {
-	const unsigned int core = home->online.core[cpu];
+	const unsigned int core = seen->online.core[cpu];
 	struct cpu_mask threads = {0};
 
-	CPU_MASK_EACH (other, &home->online.cpus)
-		if (home->online.core[other] == core)
+	CPU_MASK_EACH (other, &seen->online.cpus)
+		if (seen->online.core[other] == core)
 			cpu_mask_add(&threads, other);
 	return mkdir("topology", 0555) == 0 && write_number("topology/core_id", core) &&
 	       write_number("topology/physical_package_id", 0) &&
-	       write_set("thread_siblings", &threads, home) &&
-	       write_set("core_siblings", &home->online.cpus, home);
+	       write_set("thread_siblings", &threads, seen) &&
+	       write_set("core_siblings", &seen->online.cpus, seen);
 }
 
-static bool write_cpu(const struct cpus *home, unsigned int cpu)
+static bool write_cpu(const struct cpus *seen, unsigned int cpu)
 {
-	const bool is_online = cpu_mask_has(&home->online.cpus, cpu);
+	const bool is_online = cpu_mask_has(&seen->online.cpus, cpu);
 	char name[16];
 
 	snprintf(name, sizeof(name), "cpu%u", cpu);
 	return mkdir(name, 0555) == 0 && chdir(name) == 0 && write_number("online", is_online) &&
-	       (!is_online || write_topology(home, cpu)) && chdir("..") == 0;
+	       (!is_online || write_topology(seen, cpu)) && chdir("..") == 0;
 }
 
 /* An older glibc takes the count of these directories for that of the possible CPUs. */
-static bool write_sys(const struct cpus *home, const struct cpus *own)
+static bool write_sys(const struct cpus *seen, const struct cpus *own)
 {
-	CPU_MASK_EACH (cpu, &home->possible) {
-		if ((cpu_mask_has(&home->online.cpus, cpu) ||
+	CPU_MASK_EACH (cpu, &seen->possible) {
+		if ((cpu_mask_has(&seen->online.cpus, cpu) ||
 		     cpu_mask_has(&own->online.cpus, cpu)) &&
-		    !write_cpu(home, cpu))
+		    !write_cpu(seen, cpu))
 			return false;
 	}
-	return write_list("online", &home->online.cpus) &&
-	       write_list("present", &home->online.cpus) &&
-	       write_list("possible", &home->possible) &&
+	return write_list("online", &seen->online.cpus) &&
+	       write_list("present", &seen->online.cpus) &&
+	       write_list("possible", &seen->possible) &&
 	       write_number("kernel_max", CPU_MASK_BITS - 1);
 }
 
@@ -238,7 +259,7 @@ static void put_cpuinfo_line(FILE *f, const char *line, int len, const struct cp
 }
 
 /* Repeats this node's first entry: a program must not find a flag that the CPU lacks. */
-static bool write_cpuinfo(const struct cpus *home)
+static bool write_cpuinfo(const struct cpus *seen)
 {
 	_cleanup_file_ FILE *own = fopen("/proc/cpuinfo", "re");
 	char entry[16384] = "";
@@ -246,11 +267,11 @@ static bool write_cpuinfo(const struct cpus *home)
 
 	if (!own || !fread(entry, 1, sizeof(entry) - 2, own) || !(f = fopen(".cpuinfo", "we")))
 		return false;
-	CPU_MASK_EACH (cpu, &home->online.cpus) {
+	CPU_MASK_EACH (cpu, &seen->online.cpus) {
 		for (const char *line = entry; *line && *line != '\n';) {
 			const int len = (int)strcspn(line, "\n");
 
-			put_cpuinfo_line(f, line, len, &home->online, cpu);
+			put_cpuinfo_line(f, line, len, &seen->online, cpu);
 			line += len + 1;
 		}
 		fputc('\n', f);
@@ -259,7 +280,7 @@ static bool write_cpuinfo(const struct cpus *home)
 }
 
 /* Gives each CPU the times of this node's first, and the job the boot time of its clocks. */
-static bool write_stat(const struct cpus *home, uint64_t booted)
+static bool write_stat(const struct cpus *seen, uint64_t booted)
 {
 	_cleanup_free_ char *text = NULL;
 	bool has_cpus = false;
@@ -274,7 +295,7 @@ static bool write_stat(const struct cpus *home, uint64_t booted)
 		} else if (strncmp(line, "cpu", strlen("cpu")) != 0 || line[strlen("cpu")] == ' ') {
 			fprintf(f, "%s\n", line);
 		} else if (!has_cpus) {
-			CPU_MASK_EACH (cpu, &home->online.cpus)
+			CPU_MASK_EACH (cpu, &seen->online.cpus)
 				fprintf(f, "cpu%u%s\n", cpu, strchrnul(line, ' '));
 			has_cpus = true;
 		}
@@ -354,7 +375,7 @@ static int cover_in_child(void *arg)
 	_cleanup_fd_ int ns = proc_open(c->init, "ns/mnt"), fs = fsopen("tmpfs", 0), files = -1;
 	_cleanup_fd_ int proc_point = -1, sys_point = -1;
 	const struct cpus *own = read_own();
-	struct cpus home;
+	struct cpus seen;
 	int r;
 
 	if (ns < 0)
@@ -362,14 +383,14 @@ static int cover_in_child(void *arg)
 	if (fs < 0 || fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
 		return -errno;
 	files = fsmount(fs, 0, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
-	unpack_cpus(c->spec->home_cpus, own, &home);
+	unpack_cpus(c->spec->seen_cpus, own, &seen);
 	umask(0222);
 	if (files < 0 || fchdir(files) < 0 || chmod(".", 0555) < 0 || mkdir(".hidden", 0500) < 0 ||
 	    (proc_point = make_hidden_point(".hidden/proc")) < 0 ||
 	    (sys_point = make_hidden_point(".hidden/sys")) < 0)
 		return -errno;
-	if (!write_sys(&home, own) || !write_cpuinfo(&home) ||
-	    !write_stat(&home, c->spec->home_cpus->boot_time))
+	if (!write_sys(&seen, own) || !write_cpuinfo(&seen) ||
+	    !write_stat(&seen, c->spec->seen_cpus->boot_time))
 		return -EIO;
 	if (setns(ns, CLONE_NEWNS) < 0)
 		return -errno;
@@ -379,12 +400,12 @@ static int cover_in_child(void *arg)
 	return mount_files(files, proc_point, sys_point) ? 0 : -errno;
 }
 
-int home_cpus_cover_files(const Mosix__JobSpec *spec, pid_t init, struct err *e)
+int seen_cpus_cover_files(const Mosix__JobSpec *spec, pid_t init, struct err *e)
 {
-	const int r = home_cpus_differ_in_files(spec)
+	const int r = seen_cpus_differ_in_files(spec)
 			      ? child_call("mosix-mounts", cover_in_child,
 					   &(struct cover){spec, init}, COVER_MS)
 			      : 0;
 
-	return r < 0 ? err_sys(e, r, "cannot show the job the CPUs of its home") : 0;
+	return r < 0 ? err_sys(e, r, "cannot show the job the CPUs that it knows") : 0;
 }
