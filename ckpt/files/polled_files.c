@@ -8,6 +8,7 @@
 #include <linux/magic.h>
 
 #include "ckpt/preload/restore/file_watches.h"
+#include "ckpt/process/relayed_name.h"
 #include "common/files/mount_point.h"
 #include "common/number.h"
 
@@ -21,7 +22,7 @@ static bool is_watched_file(const struct statx *st, const char *watch)
 		       ((uint64_t)st->stx_dev_major << KERNEL_MINOR_BITS | st->stx_dev_minor);
 }
 
-/* The files of other nodes lie on FUSE at home too. */
+/* The files of other nodes lie on FUSE at home too, and so does a relayed file that is watched. */
 static bool watches_file_of_home(struct holding *h, const char *watch)
 {
 	const char *name = holding_name(h);
@@ -30,7 +31,7 @@ static bool watches_file_of_home(struct holding *h, const char *watch)
 
 	return holding_stat(h, &st) && S_ISREG(st.stx_mode) && is_watched_file(&st, watch) &&
 	       statfs(holding_link(h).s, &fs) == 0 && fs.f_type == FUSE_SUPER_MAGIC &&
-	       !(name && path_is_within(name, "/mfs"));
+	       !(name && path_is_within(name, "/mfs")) && !holding_is(h, RELAYED_PREFIX);
 }
 
 struct holding *polled_files_find(struct holding *instance)

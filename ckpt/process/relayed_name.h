@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * In /proc, a relayed file (job/guest/family/relayed_files.h) has the name of the pipe that it has
+ * In /proc, a relayed file (job/guest/relayed_files.h) has the name of the pipe that it has
  * replaced, below this directory. Whatever collects a job's files leaves /proc out.
  */
 #ifndef MOSIX_CKPT_PROCESS_RELAYED_NAME_H

@@ -185,25 +185,6 @@ static int find_named_kept(char *const *words)
 	return -1;
 }
 
-/*
- * A program may skip an input that is its output file, and would not know it in a relayed one.
- * The named ones are known to do so also for inputs that are no arguments.
- */
-static bool may_read_own_output(const char *path, char *const *argv)
-{
-	static const char *const names[] = {"cat", "grep", "egrep", "fgrep",
-					    "rg",  "ag",   "tar",   NULL};
-	struct stat output, st;
-
-	if (fstat(STDOUT_FILENO, &output) < 0 || !S_ISREG(output.st_mode))
-		return false;
-	for (argv++; *argv; argv++)
-		if (!path_is_of_node(*argv) && stat(*argv, &st) == 0 &&
-		    st.st_dev == output.st_dev && st.st_ino == output.st_ino)
-			return true;
-	return word_list_has(names, basename(path));
-}
-
 bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle)
 {
 	char cwd[PATH_MAX];
@@ -217,10 +198,6 @@ bool ties_keep_here(const char *path, char *const *argv, struct err *obstacle)
 			       path_is_of_node(path) ? path : cwd);
 	if (names_processes(argv))
 		return err_set(obstacle, true, "has an argument in /proc; pass an ordinary file");
-	if (may_read_own_output(path, argv))
-		return err_set(obstacle, true,
-			       "might read its own output, %s; let it write to a pipe",
-			       descriptor_title(getpid(), STDOUT_FILENO).s);
 	if (has_own_state(obstacle) || has_tied_descriptor(obstacle))
 		return true;
 	named = find_named_kept(argv);

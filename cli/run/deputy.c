@@ -310,9 +310,7 @@ static bool is_held(struct deputy *d, const struct link_frame *f)
 {
 	if (d->child_job)
 		return child_job_holds(d->child_job, f);
-	if (f->kind == LINK_CALL)
-		return outputs_hold_call(d->outputs, f);
-	return f->kind == LINK_KILL && outputs_can_catch_up(d->outputs);
+	return (f->kind == LINK_KILL || f->kind == LINK_CALL) && outputs_can_catch_up(d->outputs);
 }
 
 /* Handles the messages, and what has become due. Returns true if there was any work. */

@@ -46,7 +46,7 @@ static int check_member(const Mosix__JobStart *m, struct err *e)
 {
 	const Mosix__JobSpec *s = m->spec;
 	bool is_valid = !s->split && s->n_file_fds <= STDIO_PIPES_MAX &&
-			s->n_append_fds <= s->n_file_fds &&
+			s->n_append_fds <= s->n_file_fds && s->n_file_inodes <= s->n_file_fds &&
 			s->n_send <= (s->spread ? JOB_SEND_MAX : 0) &&
 			!(s->automatic && (!s->parent || s->spread || m->untethered));
 

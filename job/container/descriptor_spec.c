@@ -134,8 +134,19 @@ bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream)
 
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream)
 {
-	return s->automatic && s->exact_streams && stream != LINK_CONTROL &&
+	if (!s->automatic)
+		return descriptor_spec_find_lent(s, stream);
+	return s->exact_streams && stream != LINK_CONTROL &&
 	       !link_is_input(stream) && descriptor_spec_is_file(s, stream);
+}
+
+int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream)
+{
+	for (size_t i = 0; i < s->n_file_inodes && i < s->n_file_fds; i++)
+		if (descriptor_spec_stream_of(s, s->file_fds[i]) == stream &&
+		    descriptor_spec_is_relayed(s, stream))
+			return (int)(s->file_fds[i] & INT_MAX);
+	return -1;
 }
 
 const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream)

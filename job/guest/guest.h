@@ -27,7 +27,7 @@
 #include "job/guest/daemon_connection.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/family_socket.h"
-#include "job/guest/family/relayed_files.h"
+#include "job/guest/relayed_files.h"
 #include "job/guest/job_copy.h"
 #include "job/guest/kill_orders.h"
 #include "job/guest/lease.h"

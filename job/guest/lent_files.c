@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ckpt/process/relayed_name.h"
 #include "ckpt/process/snapshot.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -69,7 +70,7 @@ void lent_files_end(void)
 bool lent_files_await_output(const struct job_copy *c, const struct streams *s)
 {
 	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-		if (descriptor_spec_find_lent(c->spec, i) && !streams_is_idle(s, i))
+		if (descriptor_spec_is_relayed(c->spec, i) && !streams_is_idle(s, i))
 			return true;
 	return false;
 }
@@ -131,7 +132,7 @@ static void pack_numbers(const struct job_copy *c, struct streams *s, struct sna
 	for (struct holding *h = NULL; snapshot_next_lent(job, &h);)
 		add_number(&n, (uint32_t)h->number);
 	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
-		if (holding_is(h, "pipe:[") &&
+		if (holding_is(h, RELAYED_PREFIX) &&
 		    descriptor_spec_find_lent(
 			    c->spec, stdio_find_stream(streams_stdio(s), holding_link(h).s)))
 			add_number(&n, (uint32_t)h->number);

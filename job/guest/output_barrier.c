@@ -333,6 +333,8 @@ static void name_output_files(const struct job_copy *c)
 		if (d->has_inode && !link_is_input(d->source))
 			files.list[files.count++] = d->inode;
 	}
+	for (size_t i = 0; i < c->spec->n_file_inodes && files.count < JOB_NUMBERS_MAX; i++)
+		files.list[files.count++] = c->spec->file_inodes[i];
 	job_mark_set_numbers(c->job, JOB_MARK_OUTPUT_FILES, &files);
 }
 

@@ -69,6 +69,7 @@ struct streams {
 
 	struct endpoint *ep;
 	struct lane *lane;
+	uint64_t lane_mark; /* when the path was last filled */
 	bool path_up;        /* the job link has a path (LinkUp) */
 	struct chan *direct; /* that path, unless it leads through the daemon */
 	ev_io direct_io;
@@ -428,6 +429,7 @@ void streams_take_output(struct streams *s)
 {
 	take_all_of_tty(s);
 	take_pipes(s);
+	endpoint_hurry(s->ep);
 }
 
 void streams_mark_output(const struct streams *s, struct output_mark *ret)
@@ -630,8 +632,26 @@ int streams_call_for_file(struct streams *s, enum link_call call,
 int streams_put(struct streams *s, unsigned int stream, const void *data, size_t len)
 {
 	if (s->stdio.pipes[stream] < 0)
-		return -EPIPE;
+		return -EIO;
 	return endpoint_put(s->ep, stream, data, len);
+}
+
+static bool has_other_output(const struct streams *s, unsigned int stream)
+{
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
+		if (i != stream && (is_output_pipe(s, i) || i == LINK_TTY_OUT) &&
+		    (!endpoint_is_flushed(s->ep, i) || stdio_unread(&s->stdio, i)))
+			return true;
+	return endpoint_control_done_total(s->ep) < s->last_post;
+}
+
+bool streams_put_early(struct streams *s, unsigned int stream, const void *data, size_t len)
+{
+	if (len)
+		streams_take_tty(s);
+	if (len && (len > endpoint_space(s->ep, stream) || has_other_output(s, stream)))
+		return false;
+	return endpoint_put_write(s->ep, stream, data, len) == 0;
 }
 
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)
@@ -808,6 +828,9 @@ static void fill_path(struct streams *s)
 	uint8_t head[LINK_REF + LINK_HEADER];
 	struct link_frame f;
 
+	if (s->lane_mark != lane_mark(s->lane))
+		endpoint_hurry(s->ep);
+	s->lane_mark = lane_mark(s->lane);
 	while (s->path_up && c && chan_queued(c) < PATH_QUEUE &&
 	       ((!lane_has_barrier(s->lane) && endpoint_next_to_send(s->ep, &f)) ||
 		lane_next_to_send(s->lane, &f))) {

@@ -79,6 +79,11 @@ int streams_call(struct streams *s, enum link_call call, const uint64_t args[LIN
 int streams_call_for_file(struct streams *s, enum link_call call,
 			  const uint64_t args[LINK_CALL_WORDS]);
 int streams_put(struct streams *s, unsigned int stream, const void *data, size_t len);
+/*
+ * Sends a write that goes on where the last LINK_CALL_WRITE has ended, and needs no call. Returns
+ * false without room, or if it would overtake other output. An empty write begins the file.
+ */
+bool streams_put_early(struct streams *s, unsigned int stream, const void *data, size_t len);
 /* Passes their results on although the job is being frozen. False if another message is first. */
 bool streams_take_file_results(struct streams *s);
 /* Sends LINK_KILL. Returns 0 or a negative errno. */

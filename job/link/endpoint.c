@@ -133,6 +133,21 @@ int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, siz
 	return r;
 }
 
+int endpoint_put_write(struct endpoint *ep, unsigned int stream, const void *data, size_t len)
+{
+	struct sender *o = sender_of(ep, stream);
+	const int r = len ? endpoint_put(ep, stream, data, len) : 0;
+
+	o->has_writes = true;
+	o->writes_end = o->base + o->queue.len;
+	return r;
+}
+
+void endpoint_hurry(struct endpoint *ep)
+{
+	ep->marks_are_due = true;
+}
+
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream)
 {
 	struct sender *o = sender_of(ep, stream);
@@ -179,7 +194,14 @@ size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const ui
 	const struct receiver *in = receiver_of(ep, stream);
 
 	*ret_data = in->queue.len ? fifo_data(&in->queue) : NULL;
-	return in->queue.len;
+	return in->queue.len - (endpoint_is_collected(ep, stream) ? 0 : in->marked);
+}
+
+bool endpoint_is_collected(const struct endpoint *ep, unsigned int stream)
+{
+	const struct receiver *in = receiver_of(ep, stream);
+
+	return in->mark == LINK_DATA_COLLECTED && in->marked == in->queue.len;
 }
 
 size_t endpoint_next_write(const struct endpoint *ep, unsigned int stream)
@@ -196,6 +218,7 @@ void endpoint_delivered(struct endpoint *ep, unsigned int stream, size_t len)
 
 	fifo_drop(&in->queue, len);
 	in->delivered += len;
+	in->marked = MIN(in->marked, in->queue.len);
 	pieces_drop(&ep->streams[stream].pieces, in->delivered);
 	in->ack_due = true;
 }
@@ -259,7 +282,7 @@ void endpoint_break_unread(struct endpoint *ep, unsigned int stream, uint64_t un
 		return;
 	in->consumed = in->delivered - (unread < in->delivered ? unread : in->delivered);
 	in->delivered += in->queue.len;
-	in->unread = 0;
+	in->unread = in->marked = 0;
 	fifo_clear(&in->queue);
 	in->broken = true;
 	in->broken_due = true;
@@ -358,8 +381,11 @@ static int receive_data(struct endpoint *ep, const struct link_frame *f)
 		return 0;
 	}
 	r = fifo_put(&in->queue, f->data + skip, f->len - skip, LINK_WINDOW);
-	if (r >= 0 && has_pieces(f->stream))
+	if (r >= 0 && has_pieces(f->stream)) {
 		pieces_add(&ep->streams[f->stream].pieces, received, f->len - skip);
+		in->marked = f->arg ? (f->arg == in->mark ? in->marked : 0) + f->len - skip : 0;
+		in->mark = f->arg;
+	}
 	return r == -ENOBUFS ? -EPROTO : r;
 }
 
@@ -374,6 +400,7 @@ static int receive_eof(struct endpoint *ep, const struct link_frame *f)
 	if (f->seq != in->delivered + in->queue.len)
 		return -EPROTO;
 	in->eof = true;
+	in->marked = in->mark == LINK_DATA_COLLECTED ? in->marked : 0;
 	in->ack_due = in->ack_due || in->eof_delivered;
 	return 0;
 }
@@ -587,13 +614,13 @@ static void next_hello(struct endpoint *ep, struct link_frame *ret)
 	ep->hello_due = false;
 }
 
-/* Returns true if data, an end of file or a control message is unsent. */
-static bool has_news(const struct endpoint *ep)
+/* Returns true if an end of file, a control message or data of a stream but @except is unsent. */
+static bool has_news(const struct endpoint *ep, unsigned int except)
 {
 	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		const struct sender *o = &ep->streams[s].out;
 
-		if (o->sent < o->base + o->queue.len || (o->eof && !o->eof_sent && !o->eof_acked))
+		if ((s != except && o->sent < o->base + o->queue.len) || (o->eof && !o->eof_sent && !o->eof_acked))
 			return true;
 	}
 	return ep->control_sent < ep->out.last;
@@ -609,7 +636,7 @@ static bool next_from_receiver(struct endpoint *ep, uint8_t stream, struct link_
 		in->broken_due = false;
 		return true;
 	}
-	if (in->ack_due && (!in->holds_acks || has_news(ep))) {
+	if (in->ack_due && (!in->holds_acks || has_news(ep, LINK_CONTROL))) {
 		*ret = (struct link_frame){.kind = LINK_ACK, .stream = stream};
 		ret->seq = in->delivered - in->unread;
 		ret->arg = in->eof_delivered && !in->unread ? LINK_ACK_EOF : 0;
@@ -638,7 +665,8 @@ static void next_control(struct endpoint *ep, struct link_frame *ret)
 static size_t next_data_len(const struct endpoint *ep, uint8_t stream)
 {
 	const struct sender *o = &ep->streams[stream].out;
-	const uint64_t end = o->base + o->queue.len, limit = o->base + LINK_WINDOW;
+	const uint64_t end = o->sent < o->writes_end ? o->writes_end : o->base + o->queue.len;
+	const uint64_t limit = o->base + LINK_WINDOW;
 	const size_t max = o->sent < limit ? (size_t)MIN(limit - o->sent, LINK_DATA_MAX) : 0;
 
 	if (o->sent == end || !has_pieces(stream))
@@ -664,7 +692,33 @@ static bool next_from_sender(struct endpoint *ep, uint8_t stream, struct link_fr
 	ret->data = fifo_data(&o->queue) + (o->sent - o->base);
 	ret->len = (uint32_t)len;
 	o->sent += ret->len;
+	/* Without room for the rest in the window, the receiver would wait for it in vain. */
+	if (o->sent < o->writes_end && o->writes_end <= o->base + LINK_WINDOW)
+		ret->arg = LINK_DATA_UNFINISHED;
+	else if (o->has_writes && o->sent > o->writes_end)
+		ret->arg = LINK_DATA_COLLECTED;
 	return true;
+}
+
+/* True if the stream has the only news, and could join more writes until the next ACK. */
+static bool lingers(const struct endpoint *ep, uint8_t stream)
+{
+	const struct sender *o = &ep->streams[stream].out;
+
+	return o->base < o->sent && o->mark <= o->sent && o->sent < o->writes_end &&
+	       o->writes_end == o->base + o->queue.len && o->writes_end - o->sent < LINK_DATA_MAX &&
+	       !has_news(ep, stream);
+}
+
+static bool next_writes(struct endpoint *ep, struct link_frame *ret)
+{
+	for (uint8_t s = 0; s < ep->stream_end; s++) {
+		const struct sender *o = &ep->streams[s].out;
+
+		if (o->sent < o->writes_end && !lingers(ep, s) && next_from_sender(ep, s, ret))
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -676,6 +730,8 @@ static bool next_marked(struct endpoint *ep, struct link_frame *ret)
 	for (uint8_t s = 0; ep->marks_are_due && s < ep->stream_end; s++)
 		ep->streams[s].out.mark = ep->streams[s].out.base + ep->streams[s].out.queue.len;
 	ep->marks_are_due = false;
+	if (next_writes(ep, ret))
+		return true;
 	for (uint8_t s = 0; s < ep->stream_end; s++) {
 		const struct sender *o = &ep->streams[s].out;
 
@@ -730,7 +786,7 @@ bool endpoint_next_to_send(struct endpoint *ep, struct link_frame *ret)
 	for (unsigned int i = 1; i <= ep->stream_end; i++) {
 		uint8_t s = (uint8_t)((ep->turn + i) % ep->stream_end);
 
-		if (is_sender(ep, s) && next_from_sender(ep, s, ret)) {
+		if (is_sender(ep, s) && !lingers(ep, s) && next_from_sender(ep, s, ret)) {
 			ep->turn = s;
 			return true;
 		}

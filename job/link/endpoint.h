@@ -94,6 +94,14 @@ size_t endpoint_space(const struct endpoint *ep, unsigned int stream);
  * which discards the data. Output counts as one piece (job/link/pieces.h).
  */
 int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
+/*
+ * The same for one write to a relayed file, which must fit into the window, and may be empty. The
+ * receiver gets it whole, and ahead of the other streams. Short ones linger while earlier ones are
+ * under way. From now on, endpoint_put() queues bytes for the receiver to collect.
+ */
+int endpoint_put_write(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
+/* Lets nothing linger that has been put so far. */
+void endpoint_hurry(struct endpoint *ep);
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream);
 uint64_t endpoint_put_total(const struct endpoint *ep, unsigned int stream);
 /* True if the peer sent BROKEN. The owner then closes its read end, so that the writer notices. */
@@ -112,6 +120,8 @@ uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream);
 
 /* Returns the number of received but undelivered bytes. *@ret_data is valid until the next call. */
 size_t endpoint_pending(const struct endpoint *ep, unsigned int stream, const uint8_t **ret_data);
+/* True if those bytes have come as LINK_DATA_COLLECTED. */
+bool endpoint_is_collected(const struct endpoint *ep, unsigned int stream);
 /* Returns how many of the pending bytes of output to give to one write() on a pipe. */
 size_t endpoint_next_write(const struct endpoint *ep, unsigned int stream);
 /* Reports that the owner has written the first @len pending bytes to its descriptor. */

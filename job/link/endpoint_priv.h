@@ -18,12 +18,16 @@ struct sender {
 	bool broken;
 	bool answer_due;   /* the reply to BROKEN must still be sent */
 	uint64_t consumed; /* once broken: bytes that the receiver consumed */
+	bool has_writes;     /* endpoint_put_write() has been called, */
+	uint64_t writes_end; /* and has put the bytes before this offset */
 };
 
 struct receiver {
 	struct fifo queue;  /* received, not delivered */
 	uint64_t delivered; /* bytes passed to the owner, or dropped once broken */
 	uint64_t unread;    /* the last of those, which the job has not read yet */
+	size_t marked;      /* the last of the queued bytes have come with … */
+	uint16_t mark;      /* … this arg */
 	bool eof;           /* the stream ends after the queued bytes */
 	bool eof_delivered; /* the EOF was delivered */
 	bool holds_acks;

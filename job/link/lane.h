@@ -49,7 +49,8 @@ enum lane_kind {
 	LANE_ACCEPT,  /* at the listener with the id @value */
 	LANE_ADOPT,   /* @id now names the deputy's descriptor @value; the body is its mode, a u8 */
 	LANE_LISTEN,  /* with the backlog @value */
-	LANE_FORWARD, /* a struct lane_forward; the result is an enum lane_forwarded */
+	/* A struct lane_forward, for @id or else the descriptor @value; see enum lane_forwarded. */
+	LANE_FORWARD,
 	LANE_HATCH,   /* gives a socket through which a guest at home can pass descriptors */
 	LANE_GIFT,    /* take the next one from there */
 	LANE_SYNC,    /* close that socket; the result shows that all earlier records have acted */

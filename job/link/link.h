@@ -14,7 +14,9 @@
  *	u8 kind; u8 stream; u16 arg; u32 len; u64 seq		(all little-endian)
  *
  * DATA: seq is the stream offset of the first byte, counted from the job's start. A frame of output
- * is a piece (job/link/pieces.h).
+ * is a piece (job/link/pieces.h). For a relayed file (job/guest/relayed_files.h), arg may be
+ * LINK_DATA_UNFINISHED: the frame may end inside a write, so the deputy waits for one without that
+ * mark. Or it is LINK_DATA_COLLECTED: the bytes belong to the next LINK_CALL_WRITE.
  *
  * ACK: all bytes before seq are delivered. For standard input that means read by the job; for
  * keys, written to its terminal; for output, written to the user's descriptor. With
@@ -59,15 +61,15 @@
  *   is_held() in cli/run/deputy.c has the exceptions.
  * - KEYS: the job has ended. The body holds the next keys that wait unread in its terminal, or
  *   none. arg is 1 if further keys follow, or if the guest has dropped them.
+ * - CALL: make the enum link_call arg. The body is three u64: a semaphore or a stream, and two
+ *   arguments. Except for a post, the deputy answers with RESULT, whose body is the i64 value or
+ *   negative errno. The guest waits for that as for KILLED.
  *
  * Only from the guest of an automatic child (doc/families.md):
  * - WANT: the job waits at the input arg, which the deputy reads only on demand. The body is the
  *   u64 offset up to which the guest has the stream, and a u32 count. The deputy makes one read of
  *   that many bytes, unless it has read beyond the offset. LINK_WANT_ALL ends the demands: the
  *   deputy treats the input like any other from then on.
- * - CALL: make the enum link_call arg. The body is three u64: a semaphore or a stream, and two
- *   arguments. Except for a post, the deputy answers with RESULT, whose body is the i64 value or
- *   negative errno. The guest waits for that as for KILLED.
  * - LEADS: the main process has made itself a process group, or with arg = 1 a session.
  * - ORPHANS: the main process ended with the wait(2) status arg, and other processes run on.
  * - DESCENDANT: the process with the u32 PID in the body has left together with the main one.
@@ -92,6 +94,8 @@
 #define LINK_BODY_MAX (LINK_REF + LINK_HEADER + LINK_DATA_MAX)
 #define LINK_WINDOW (256u << 10)
 #define LINK_LANE 0x80u
+#define LINK_DATA_UNFINISHED 1u
+#define LINK_DATA_COLLECTED 2u
 #define LINK_ACK_EOF 1u
 #define LINK_EOF_BROKEN 1u
 #define LINK_SIGNAL_GROUP 0x100u
@@ -171,11 +175,11 @@ enum link_call {
 	LINK_CALL_SYNC,
 	LINK_CALL_TRUNCATE,
 	LINK_CALL_OPEN, /* FAR_OPEN: the whole body is a name */
-	/* The rest are for relayed files (job/guest/family/relayed_files.h). */
+	/* The rest are for relayed files (job/guest/relayed_files.h). */
 	LINK_CALL_SIZE, /* and the mode, from bit LINK_MODE_SHIFT on */
 	/*
-	 * The deputy collects the output of such a stream, and now writes all of it with one call.
-	 * The second word is an offset in the file, or one of LINK_AT_*.
+	 * The deputy writes all that it has collected with one call. The second word is an offset
+	 * in the file, or one of LINK_AT_*. Later output that is not collected goes on from there.
 	 */
 	LINK_CALL_WRITE,
 	LINK_CALL_CHMOD,

@@ -288,8 +288,10 @@ static bool plan_descriptor(struct planner *p, const struct tied_fd *fd, const s
 			      "own input");
 	if (is_file(fd, h) && p->plan->file_count == STDIO_PIPES_MAX)
 		return refuse(p, fd, TOO_MANY);
-	if (is_file(fd, h))
+	if (is_file(fd, h)) {
+		p->plan->file_inodes[p->plan->file_count] = fd->inode;
 		p->plan->file_fds[p->plan->file_count++] = (uint32_t)fd->number;
+	}
 	if (is_file(fd, h) && fd->flags & O_APPEND)
 		p->plan->append_fds[p->plan->append_count++] = (uint32_t)fd->number;
 	if (fd->number <= STDERR_FILENO)

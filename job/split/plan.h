@@ -36,6 +36,7 @@ struct plan {
 	} fds[TIES_FDS_MAX];
 	size_t fd_count;
 	uint32_t file_fds[STDIO_PIPES_MAX];
+	uint64_t file_inodes[STDIO_PIPES_MAX];
 	uint32_t append_fds[STDIO_PIPES_MAX];
 	size_t file_count, append_count;
 	struct err obstacle; /* why plan_make() has failed, as in struct ties */

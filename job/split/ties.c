@@ -61,6 +61,7 @@ static bool read_descriptors(struct job_process *p, dev_t terminal, struct ties 
 		if (!info || !fd.name || !holding_stat(h, &st))
 			return false;
 		fd.flags = (int)number_after(info, "\nflags:", 8);
+		fd.inode = st.stx_ino;
 		find_kind(h, &st, terminal, &fd);
 		for (int other = STDOUT_FILENO; fd.kind == TIED_DELETED && other <= STDERR_FILENO;
 		     other++)

@@ -29,6 +29,7 @@ struct tied_fd {
 	bool is_standard_output; /* it is the same open file as descriptor 1 or 2 */
 	bool is_watched;         /* by epoll */
 	uint64_t name;           /* ties_name() */
+	uint64_t inode;
 };
 
 struct ties {

@@ -44,7 +44,7 @@ static void restore_entry(struct write_rec *rec)
 	c->rec = rec;
 	f = file_lock_and_find(c->peer, h.file);
 	if (f)
-		closes_begin_write(rec->id, f->rec->job);
+		closes_begin_write(rec->id, f->rec->job, c);
 	queue_restore(c);
 	call_send(c, done_err);
 }

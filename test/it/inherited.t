@@ -181,9 +181,9 @@ piped_output() {
 		kind='stat -Lc %F /dev/stdout'
 		mosix-run -n n2 $kind >a; mosix-run --pipe-output $kind >b; mosix-run -n n2 $kind >c 2>&1; cat a b c
 	SH
-	)" $'regular empty file\nfifo\nfifo'
+	)" $'regular empty file\nfifo\nregular empty file'
 }
-try "--pipe-output, and 2>&1 away from home, give the job a pipe for a file" piped_output
+try "only --pipe-output gives the job a pipe for a file" piped_output
 
 # The first file of each new tmpfs has the same inode number.
 namesake() {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks the output files that a job has at home, and for which it has a pipe on other nodes (job/guest/lent_files.h).
+# Checks the output files that a job shares with others (job/guest/lent_files.h, relayed_files.h).
 # wide: redirections; moves, parking and checkpoints; seeks, flags and locks; /dev/stdout; epoll; a full disk
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -44,7 +44,7 @@ try "a job at home has its output files, unless its user wants a pipe" redirecti
 
 # The script writes at the same offset during each stop.
 round_trip() {
-	gives $'1 file\nscript\n2 pipe\nscript\n3 file\nscript\n4 file\nscript\n5 file\nscript' <<-SH
+	gives $'1 file\nscript\n2 file\nscript\n3 file\nscript\n4 file\nscript\n5 file\nscript' <<-SH
 		park() { mosixctl park \$! >/dev/null; move n1; }
 		step() { echo script; "\$@"; }
 		exec 3${1}log 4<log
@@ -72,7 +72,7 @@ flags() {
 		wait $!; tr -d '\0' <log
 	SH
 }
-try "the file keeps its flags, and the pipe does not get them" flags
+try "the file keeps its flags" flags
 
 direct() {
 	gives '12288' <<-'SH'
@@ -103,7 +103,6 @@ comes_home() {
 	SH
 }
 try "it comes home to write at an offset" comes_home 'os.pwrite(1, b"f", 0)'
-try "to copy a file there" comes_home 'os.copy_file_range(os.open("empty", os.O_RDONLY), 1, 1)'
 try "and to lock its output" comes_home 'fcntl.lockf(2, fcntl.LOCK_EX)'
 
 locks() {
@@ -154,12 +153,12 @@ busy_shell() {
 try "a shell that keeps writing and redirecting moves to and fro" busy_shell
 
 watched() {
-	gives 'pipe 1' <<-'SH'
+	gives 'file 1' <<-'SH'
 		mosix-run -n n2 job 'e = select.epoll(); e.register(1, select.EPOLLOUT); stop("1"); say(kind(), len(e.poll()))' >log 2>&1 &
 		at 1 move n1; wait $!; cat log
 	SH
 }
-try "a job that watches its pipe with epoll comes home with it" watched
+try "a job that watches its output with epoll comes home with it" watched
 
 restores() {
 	gives $'before\nafter' <<-'SH'
@@ -170,16 +169,64 @@ restores() {
 }
 try "a restore cuts from the log what the job has written since" restores
 
+attributes() {
+	gives $'same\nsame' <<-'SH'
+		mosix-run -n n2 job 'same = lambda: say("same" if os.fstat(1) == os.stat("log") == os.stat("/dev/stderr") else "other")
+		same(); stop("1"); same()' >log 2>&1 &
+		at 1 move n3; wait $!; cat log
+	SH
+}
+try "away from home, the output has the attributes of the real file" attributes
+
+own_input() {
+	gives $'a\ncat: all.txt: input file is output file\naway' <<-'SH'
+		echo a >a.txt; mosix-run -n n2 sh -c 'cat *.txt; where' >all.txt 2>&1; cat all.txt
+	SH
+}
+try "so cat does not read it, and stays away" own_input
+
+whole_writes() {
+	gives '900 0' <<-'SH'
+		for node in n1 n2 n3; do
+			mosix-run -n $node job "for n in range(300): os.write(1 + n % 2, b'${node#n}' * (1 + n * 701) + b'\n')" &
+		done >log 2>&1
+		wait; awk '{ torn += $0 !~ /^(1+|2+|3+)$/ } END { print NR, torn }' log
+	SH
+}
+try "the writes of several jobs stay whole" whole_writes
+
+in_turns() {
+	gives '0 late' <<-'SH'
+		mosix-run -n n2 job 'for n in range(1, 300):
+		    for _ in range(10): say(n, fd=2)
+		    say(n)' 2>log | while read -r n; do [ "$(wc -l <log)" -ge $((10 * n)) ] || echo; done | { echo "$(wc -l) late"; }
+	SH
+}
+try "a pipe does not overtake a burst of lines" in_turns
+
+through_stdout() {
+	gives 'in order' <<-'SH'
+		mosix-run -n n2 job 'own = os.open("/dev/stdout", os.O_WRONLY | os.O_TRUNC)
+		for n in range(1, 3001): say(n, fd=own); n % 1000 or stop(str(n))' >log 2>&1 &
+		at 1000 mosixctl checkpoint -q $! saved; at 2000 move n3; at 3000 move n1; wait $!; seq 3000 | cmp - log && echo in order
+	SH
+}
+try "a job that writes its log as /dev/stdout is saved and moved" through_stdout
+
 full_disk() {
 	lab sh n1 sh -c 'mkdir -p /mnt/small && mount -t tmpfs -o size=64k,mode=777 small /mnt/small'
 	on_exit 'lab sh n1 umount -l /mnt/small; lab sh n1 rmdir /mnt/small'
-	gives 'ENOSPC' <<-'SH'
-		mosix-run -n n1 job 'import errno
+	gives $'ENOSPC\nENOSPC\nNo space left\nfailed' <<-'SH'
+		fill='import errno
 		try:
 		    for _ in range(100):
 		        os.write(2, bytes(4096))
 		except OSError as e:
-		    say(errno.errorcode[e.errno])' 2>/mnt/small/log
+		    say(errno.errorcode[e.errno])'
+		mosix-run -n n1 job "$fill" 2>/mnt/small/log
+		mosix-run -n n2 job "$fill" 2>>/mnt/small/log
+		{ mosix-run -n n2 job 'for _ in range(20): os.write(1, bytes(4096))' & wait $! && status=0 || status=$?; } >/mnt/small/log 2>said
+		grep -o 'No space left' said | head -1; [ $status = 0 ] || echo failed
 	SH
 }
-try "the job itself learns that the disk is full" full_disk
+try "the job itself learns that the disk is full, or mosix-run fails" full_disk

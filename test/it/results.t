@@ -44,7 +44,10 @@ full_disk() {
 step "a job whose output cannot be written has failed for everybody" full_disk
 
 # The first page of the shell's memory is a regular file whose writes fail with EIO.
-bad_disk() { says 125 'cannot write to standard output' sh -c 'exec 3>/proc/$$/mem; mosix-run -n n2 echo result >&3 3>&-; exit'; }
+bad_disk() {
+	says 1 'echo: write error: Input/output' sh -c 'exec 3>/proc/$$/mem; mosix-run -n n2 echo result >&3 3>&-; exit'
+	says 125 'cannot write to standard output' sh -c 'exec 3>/proc/$$/mem; mosix-run -n n2 --pipe-output echo result >&3 3>&-; exit'
+}
 step "an I/O error of the output file fails the job" bad_disk
 
 # NFS reports a full quota in this way.

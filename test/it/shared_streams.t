@@ -63,9 +63,9 @@ full_disk() {
 try "the writer learns of a full disk" full_disk
 
 opened_again() {
-	gives $'has opened a shared output file again\nnew' <<-'SH'
-		spread 'far "echo a long line; exec 5>/dev/stdout; : >ready; await go; echo new >&5; exec 5>&-; : >closed; await end" >out 2>&1' &
-		await ready; move n1 2>&1 | grep -o 'has opened a shared output file again'
+	gives $'would write there before the end\nnew long line' <<-'SH'
+		spread 'far "echo the long line; exec 5<>/dev/stdout; : >ready; await go; echo -n new >&5; exec 5>&-; : >closed; await end" >out 2>&1' &
+		await ready; move n1 2>&1 | grep -o 'would write there before the end'
 		: >go; await closed; move n1; cat out; : >end; wait
 	SH
 }

@@ -137,12 +137,12 @@ tied() {
 try "a process with ties stays" tied
 
 own_output() {
-	gives $'one\nhome' <<-'SH'
-		program far <<<'for file; do [ $file -ef /dev/stdout ] || echo $(<$file); done; where'
-		echo one >part; spread '{ echo two; far part all; } >all'; sed 1d all
+	gives $'one\naway' <<-'SH'
+		program far <<<'for file in part all; do [ $file -ef /dev/stdout ] || cat $file; done; where'
+		echo one >part; spread '{ echo two; far; } >all'; sed 1d all
 	SH
 }
-try "a program of any name knows its output among its arguments" own_output
+try "a program of any name knows its output among its inputs" own_output
 
 closed_input() {
 	gives $'away closed\nhome closed\nhome' <<-'SH'

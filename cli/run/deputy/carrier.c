@@ -387,6 +387,8 @@ static int obey(struct carrier *c, const struct lane_record *r)
 		return answer_adoption(c, r);
 	if (r->kind == LANE_CONNECT || r->kind == LANE_BIND)
 		return answer_with_socket(c, r->id, make_call(c, r));
+	if (r->kind == LANE_FORWARD && !r->id)
+		return kept_call_make(c->lane, r->value, r, &c->payload);
 	if (r->kind == LANE_ACCEPT)
 		return answer_with_socket(c, r->id, accept_client(find(c, (uint32_t)r->value)));
 	if (r->kind == LANE_RESUME) {

@@ -6,11 +6,10 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/run/family/proxy.h"
-#include "cli/run/family/relayed_output.h"
+#include "cli/run/deputy/relayed_output.h"
 #include "cli/run/family/semaphores.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -177,36 +176,12 @@ static int64_t call_stream(const struct child_job *c, enum link_call call, const
 		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
 	const int fd = outputs_has(c->parts.outputs, stream) ? outputs_fd(c->parts.outputs, stream)
 							     : inputs_fd(c->parts.inputs, stream);
-	struct stat st;
-	int64_t r;
+	int r;
 
-	if (fd < 0)
-		return -EBADF;
-	if (call == LINK_CALL_WRITE)
-		return relayed_output_write(stream, fd, args[1]);
-	if (call == LINK_CALL_POLL) {
-		r = fd_poll(fd, POLLIN, ms);
-		return r || !ms ? r : -FAR_AGAIN;
-	}
-	if (call == LINK_CALL_SEEK)
-		r = lseek(fd, (off_t)args[1], (int)args[2]);
-	else if (call == LINK_CALL_TRUNCATE)
-		r = ftruncate(fd, (off_t)args[1]);
-	else if (call == LINK_CALL_SIZE)
-		r = fstat(fd, &st) < 0
-			    ? -1
-			    : MIN(st.st_size, LINK_SIZE_MASK) | (int64_t)(st.st_mode & ALLPERMS)
-									<< LINK_MODE_SHIFT;
-	else if (call == LINK_CALL_CHMOD)
-		r = fchmod(fd, (mode_t)args[1]);
-	else if (call == LINK_CALL_CHOWN)
-		r = fchown(fd, (uid_t)args[1], (gid_t)args[2]);
-	else if (call == LINK_CALL_TOUCH)
-		r = futimens(fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT},
-						     {(time_t)args[1], (long)args[2]}});
-	else
-		r = fsync(fd);
-	return r < 0 ? -errno : r;
+	if (call != LINK_CALL_POLL || fd < 0)
+		return relayed_output_call(stream, fd, call, args);
+	r = fd_poll(fd, POLLIN, ms);
+	return r || !ms ? r : -FAR_AGAIN;
 }
 
 static int make_call(struct child_job *c, enum link_call call, const uint8_t *body)

@@ -108,8 +108,7 @@ void descriptors_serve(struct user_descriptors *ud, const struct run_opts *o,
 			 o->checkpoint_every ? "which a checkpoint cannot hold"
 					     : "which cannot leave this node");
 	add_streams(ud, inputs, outputs);
-	if (o->automatic)
-		outputs_relay_files(outputs);
+	outputs_begin(outputs);
 	user_descriptors_let_go(ud);
 	if (ud->first_real && !o->home && !o->spread && (o->verbose || isatty(STDERR_FILENO)))
 		voice_say(voice,

@@ -40,6 +40,7 @@ struct parts {
 	Mosix__Rlimit *limit_list[RLIM_NLIMITS];
 	uint32_t ignored[NSIG];
 	uint32_t file_fds[STDIO_PIPES_MAX], append_fds[STDIO_PIPES_MAX];
+	uint64_t file_inodes[STDIO_PIPES_MAX];
 	struct termios termios;
 	struct script_list scripts;
 	char cwd[PATH_MAX];
@@ -306,20 +307,23 @@ static void note_if_file(struct parts *p, uint32_t fd)
 	    !S_ISREG(st.st_mode))
 		return;
 	p->file_fds[p->spec.n_file_fds++] = fd;
+	p->file_inodes[p->spec.n_file_inodes++] = st.st_ino;
 	if (fcntl((int)fd, F_GETFL) & O_APPEND)
 		p->append_fds[p->spec.n_append_fds++] = fd;
 }
 
-/* Lists the files that the job gets as pipes. */
+/* Lists the files that the job does not open itself. */
 static void set_file_fds(struct parts *p, const struct user_descriptors *ud)
 {
 	p->spec.file_fds = p->file_fds;
+	p->spec.file_inodes = p->file_inodes;
 	p->spec.append_fds = p->append_fds;
 	if (!ud->output)
 		note_if_file(p, STDOUT_FILENO);
 	note_if_file(p, STDERR_FILENO);
 	for (size_t i = 0; i < ud->count; i++)
-		if (!ud->list[i]->has_path && !ud->list[i]->carried_mode)
+		if (ud->list[i]->number > STDERR_FILENO && !ud->list[i]->has_path &&
+		    !ud->list[i]->carried_mode)
 			note_if_file(p, ud->list[i]->number);
 }
 
@@ -381,10 +385,10 @@ int job_start_send(struct chan *c, const struct run_opts *o, const struct job_no
 	set_shm(&p, o);
 	set_queue(&p, o);
 	set_family(&p, o, ud);
-	if (o->automatic) {
+	if (o->automatic)
 		set_automatic(&p, o->automatic);
+	if (o->inherits && !o->restore)
 		set_file_fds(&p, ud);
-	}
 	if (!o->detach) {
 		const struct hold_threads threads = hold_threads_start();
 

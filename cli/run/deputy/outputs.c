@@ -12,7 +12,7 @@
 #include <sys/ioctl.h>
 #include <sys/param.h>
 
-#include "cli/run/family/relayed_output.h"
+#include "cli/run/deputy/relayed_output.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -80,13 +80,11 @@ void outputs_add(struct outputs *o, const Mosix__Descriptor *from)
 	o->is_unused[stream] = from->unused;
 }
 
-/* The guest finds the same streams by descriptor_spec_is_relayed(). */
-void outputs_relay_files(struct outputs *o)
+void outputs_begin(struct outputs *o)
 {
 	for (unsigned int s = 0; s < endpoint_stream_end(o->ep); s++)
-		if (outputs_fd(o, s) >= 0 && o->to[s]->way == UFD_PLAIN &&
-		    !(s == LINK_OUT && o->descriptors->output))
-			relayed_output_add(s, o->to[s]->fd);
+		if (outputs_fd(o, s) >= 0)
+			relayed_output_begin(s, o->to[s]->fd);
 }
 
 bool outputs_has(const struct outputs *o, unsigned int stream)
@@ -237,25 +235,17 @@ static ssize_t write_line(struct ufd *to, const uint8_t *data, size_t len)
 	return n + (n == (ssize_t)len);
 }
 
-/* A job may have set O_DIRECT on the file at home, but our writes are not aligned. */
-static bool clear_direct(const struct ufd *to)
-{
-	const int flags = to->seekable ? fcntl(to->fd, F_GETFL) : -1;
-
-	return flags >= 0 && flags & O_DIRECT && fcntl(to->fd, F_SETFL, flags & ~O_DIRECT) == 0;
-}
-
 static ssize_t write_some(struct outputs *o, unsigned int stream, const uint8_t *data, size_t len)
 {
 	struct ufd *to = o->to[stream];
-	ssize_t n;
 
-	if (relayed_output_is(stream))
+	if (endpoint_is_collected(o->ep, stream))
 		return relayed_output_collect(stream, data, len);
+	if (to->seekable)
+		return relayed_output_continue(stream, to->fd, data, len);
 	if (stream == LINK_TTY_OUT && o->opts->automatic && !o->io->term.raw)
 		return write_line(to, data, len);
-	n = ufd_write(to, data, to->is_pipe ? endpoint_next_write(o->ep, stream) : len);
-	return n == -EINVAL && clear_direct(to) ? ufd_write(to, data, len) : n;
+	return ufd_write(to, data, to->is_pipe ? endpoint_next_write(o->ep, stream) : len);
 }
 
 /*
@@ -303,7 +293,7 @@ static void note_hang_up(struct outputs *o, unsigned int stream)
 }
 
 /* Writes the pending output: all at once, or to a pipe piece by piece while it has room. */
-static int write_pending(struct outputs *o, unsigned int stream)
+static int write_stream(struct outputs *o, unsigned int stream)
 {
 	struct ufd *to = o->to[stream];
 	const uint8_t *data;
@@ -325,10 +315,19 @@ static int write_pending(struct outputs *o, unsigned int stream)
 			break;
 		endpoint_delivered(o->ep, stream, (size_t)n);
 		o->written_ms = clock_ms();
-		if (!to->is_pipe || to->way == UFD_SMALL)
+		if (!to->seekable && (!to->is_pipe || to->way == UFD_SMALL))
 			break;
 	}
 	return 0;
+}
+
+/* The guest lets a write to a relayed file go early only if no other output is ahead of it. */
+static int write_pending(struct outputs *o, unsigned int stream)
+{
+	for (unsigned int s = 0; !o->to[stream]->seekable && s < endpoint_stream_end(o->ep); s++)
+		if (pending_output(o, s) && o->to[s]->seekable)
+			(void)write_stream(o, s); /* in its own turn it fails again */
+	return write_stream(o, stream);
 }
 
 int outputs_serve(struct outputs *o, unsigned int stream)
@@ -384,45 +383,15 @@ bool outputs_can_catch_up(struct outputs *o)
 	return false;
 }
 
-/* ------------------------------------------------------ a file that the job has had at home */
-
-static unsigned int stream_of_call(const struct link_frame *f)
-{
-	const uint64_t stream = le_get64(f->data);
-
-	return stream < LINK_STREAM_END ? (unsigned int)stream : LINK_CONTROL;
-}
-
-bool outputs_hold_call(const struct outputs *o, const struct link_frame *f)
-{
-	const unsigned int stream = stream_of_call(f);
-
-	return outputs_is_behind(o, stream, o->flushed) && o->to[stream]->seekable;
-}
-
-static int64_t make_call(int fd, const struct link_frame *f)
-{
-	const off_t offset = (off_t)le_get64(f->data + sizeof(uint64_t));
-	int64_t r;
-
-	if (fd < 0)
-		return -EBADF;
-	if (f->arg == LINK_CALL_SEEK)
-		r = lseek(fd, offset, (int)le_get64(f->data + 2 * sizeof(uint64_t)));
-	else if (f->arg == LINK_CALL_TRUNCATE)
-		r = ftruncate(fd, offset);
-	else if (f->arg == LINK_CALL_SYNC)
-		r = fsync(fd);
-	else
-		return -ENOSYS;
-	return r < 0 ? -errno : r;
-}
-
 int outputs_answer_call(struct outputs *o, const struct link_frame *f)
 {
+	const uint64_t args[LINK_CALL_WORDS] = {le_get64(f->data), le_get64(f->data + 8),
+						le_get64(f->data + 16)};
+	const unsigned int stream = args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
 	uint8_t result[sizeof(int64_t)];
 
-	le_put(result, (uint64_t)make_call(outputs_fd(o, stream_of_call(f)), f), sizeof(result));
+	le_put(result, (uint64_t)relayed_output_call(stream, outputs_fd(o, stream), f->arg, args),
+	       sizeof(result));
 	if (endpoint_control_put(o->ep, LINK_RESULT, 0, result, sizeof(result)) < 0)
 		return -ENOBUFS;
 	return 0;

@@ -23,8 +23,8 @@ struct outputs *outputs_new(const struct run_opts *opts, const struct voice *voi
 void outputs_free(struct outputs *o);
 /* Adds an output of the kind DESCRIPTOR_STREAM. */
 void outputs_add(struct outputs *o, const Mosix__Descriptor *from);
-/* From now on, outputs that are regular files are relayed (cli/run/family/relayed_output.h). */
-void outputs_relay_files(struct outputs *o);
+/* Call it when all are added. */
+void outputs_begin(struct outputs *o);
 
 bool outputs_has(const struct outputs *o, unsigned int stream);
 /* Returns the user's descriptor, or -1 if @stream is no output, is closed, or is the terminal. */
@@ -59,9 +59,7 @@ bool outputs_is_behind(const struct outputs *o, unsigned int stream, const uint6
 /* Returns true if some output is behind its LINK_FLUSH, and does not wait for its reader. */
 bool outputs_can_catch_up(struct outputs *o);
 
-/* True if the LINK_CALL @f of a job that is no child has to wait for the output before it. */
-bool outputs_hold_call(const struct outputs *o, const struct link_frame *f);
-/* Makes it on the file, if it is a seek, truncation or sync. Returns 0 or -ENOBUFS. */
+/* Makes the LINK_CALL @f of a job that is no child. Returns 0 or -ENOBUFS. */
 int outputs_answer_call(struct outputs *o, const struct link_frame *f);
 
 /* Handles LINK_OFFSET for standard output. */

@@ -12,6 +12,8 @@
 #include <sys/syscall.h>
 #include <utlist.h>
 
+#include "ckpt/files/stat_shim.h"
+#include "ckpt/files/stat_shim_layout.h"
 #include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
@@ -21,6 +23,7 @@
 #include "common/number.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
+#include "job/container/descriptor_spec.h"
 #include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
 
@@ -53,6 +56,7 @@ struct errand {
 	struct held_call what;
 	const struct shape *shape;
 	ino_t namespace;
+	int relayed_fd; /* the deputy's, or -1 */
 	enum kept_call_state state;
 	enum lane_forwarded outcome; /* of the last try */
 	int64_t result;              /* likewise */
@@ -276,6 +280,15 @@ static bool send_piece(struct errand *e)
 	return true;
 }
 
+int kept_call_find_relayed(const Mosix__JobSpec *spec, const struct held_call *call)
+{
+	const uint64_t fd = call->args[1] ^ (KEY_OF_KEPT | KEY_OF_RELAYED);
+
+	if (!stat_shim_serves(call->number) || !is_from_shim(call) || fd > INT_MAX)
+		return -1;
+	return descriptor_spec_find_relayed(spec, descriptor_spec_stream_of(spec, (uint32_t)fd));
+}
+
 static void ask(struct errand *e)
 {
 	const uint64_t *a = e->what.args;
@@ -283,13 +296,13 @@ static void ask(struct errand *e)
 	const struct carried_entry *entry = find_entry(e->carried, &e->what);
 
 	e->retries_at = ev_now(event_loop) + RETRY_LAST_SECONDS;
-	if (!entry || !send_piece(e)) {
+	if ((!entry && e->relayed_fd < 0) || !send_piece(e)) {
 		if (e->written)
 			e->state = KEPT_CALL_DONE; /* another thread has closed or unmapped it */
 		return;
 	}
 	e->state = KEPT_CALL_ASKED;
-	carried_ask(e->carried, (struct lane_record){LANE_FORWARD, entry->id, 0, &f, sizeof(f)},
+	carried_ask(e->carried, (struct lane_record){LANE_FORWARD, entry ? entry->id : 0, e->relayed_fd, &f, sizeof(f)},
 		    on_result, e);
 }
 
@@ -417,6 +430,7 @@ enum kept_call_state kept_call_advance(struct carried *c, const struct job_copy 
 				     *call,
 				     s,
 				     tasks_namespace(copy->init, "pid"),
+				     kept_call_find_relayed(copy->spec, call),
 				     .state = KEPT_CALL_UNMADE,
 				     .progressed_at = ev_now(event_loop)};
 		DL_APPEND(errands, e);

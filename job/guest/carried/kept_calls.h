@@ -18,6 +18,8 @@ bool kept_call_can_be_made(const struct held_call *call);
  * signal nor a limit is likely to change the result. Counts the call then.
  */
 bool kept_call_spares_pull(struct carried *c, const struct held_call *call);
+/* If a stat shim asks about a relayed file, returns the deputy's descriptor of it; else -1. */
+int kept_call_find_relayed(const Mosix__JobSpec *spec, const struct held_call *call);
 /* Takes a call that has just arrived. Returns true if the deputy has been asked for it before. */
 bool kept_call_resume(const struct held_call *call);
 

@@ -65,7 +65,8 @@ static void set_descriptors(struct parts *p, struct plan *plan)
 	p->spec.descriptors = p->fd_list;
 	p->spec.n_descriptors = plan->fd_count;
 	p->spec.file_fds = plan->file_fds;
-	p->spec.n_file_fds = plan->file_count;
+	p->spec.file_inodes = plan->file_inodes;
+	p->spec.n_file_fds = p->spec.n_file_inodes = plan->file_count;
 	p->spec.append_fds = plan->append_fds;
 	p->spec.n_append_fds = plan->append_count;
 }

@@ -117,7 +117,7 @@ static int replace_pipes(struct guest *g, struct err *e)
 		/* The original of a split process is no deputy yet. */
 		if (!borrowed_graft(&g->copy))
 			all[i].is_lent_file = lent_pipes_replace_output(&all[i].fd);
-		if (g->copy.spec->automatic)
+		if (!all[i].is_lent_file)
 			r = relayed_files_replace(g->relayed, &all[i].fd, e);
 	}
 	return r;

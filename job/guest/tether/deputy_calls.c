@@ -33,12 +33,12 @@ static unsigned int find_stream(const struct stdio *stdio, pid_t tid, uint64_t f
 bool deputy_call_needs_file(int number)
 {
 	return deputy_call_is_lock(number) || number == SYS_pwrite64 || number == SYS_pwritev ||
-	       number == SYS_pwritev2 || number == SYS_fallocate || number == SYS_copy_file_range;
+	       number == SYS_pwritev2 || number == SYS_fallocate;
 }
 
 int deputy_call_find_lent(const struct shared_input *input, const struct held_call *call)
 {
-	const uint64_t fd = call->args[call->number == SYS_copy_file_range ? 2 : 0];
+	const uint64_t fd = call->args[0];
 	const unsigned int stream = find_stream(streams_stdio(input->streams), call->tid, fd);
 
 	return descriptor_spec_find_lent(input->copy->spec, stream) ? (int)fd : -1;

@@ -179,13 +179,10 @@ static size_t append_lent_calls(const Mosix__JobSpec *spec, struct sock_filter *
 	const struct lent_numbers numbers = lent_files_find_numbers(spec);
 	/* These join the list of descriptors behind the other calls. */
 	const struct sock_filter writes[] = {
-		SKIP(BPF_JEQ, SYS_pwrite64, 6 + FILE_CALLS_LENGTH, 0),
-		SKIP(BPF_JEQ, SYS_pwritev, 5 + FILE_CALLS_LENGTH, 0),
-		SKIP(BPF_JEQ, SYS_pwritev2, 4 + FILE_CALLS_LENGTH, 0),
-		SKIP(BPF_JEQ, SYS_fallocate, 3 + FILE_CALLS_LENGTH, 0),
-		SKIP(BPF_JEQ, SYS_copy_file_range, 0, 2),
-		LOAD(args[2]),
-		SKIP(BPF_JGE, 0, 1 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_pwrite64, 3 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_pwritev, 2 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_pwritev2, 1 + FILE_CALLS_LENGTH, 0),
+		SKIP(BPF_JEQ, SYS_fallocate, FILE_CALLS_LENGTH, 0),
 	};
 
 	if (numbers.count)

@@ -655,7 +655,11 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 	const struct carried_entry *seen = trapped_call_find_seen(t->carried, &c->what);
 	const enum socket_use use = trapped_call_sort(t->carried, &c->what);
 
-	if (used >= 0 || seen) {
+	if (kept_call_find_relayed(t->copy->spec, &c->what) >= 0) {
+		(void)kept_call_resume(&c->what);
+		c->is_judged = true;
+		c->verdict.kind = VERDICT_KEPT;
+	} else if (used >= 0 || seen) {
 		if (seen)
 			c->verdict = (struct verdict){VERDICT_PULL, .must_wait = true,
 						      .text = LOOKS_AT_KEPT};

@@ -18,6 +18,8 @@
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/base/requests.h"
 #include "mfsfuse/client/dispatch/open_requests.h"
+#include "mfsfuse/client/inodes/calls.h"
+#include "mfsfuse/client/inodes/inodes.h"
 #include "mfsfuse/wire/daemon_link.h"
 #include "mfsfuse/wire/start_thread.h"
 
@@ -33,19 +35,27 @@ struct closer {
 	UT_hash_handle hh;
 };
 
+/* A server keeps the order of the requests for one of these. */
+struct place {
+	const struct peer *peer;
+	uint64_t mount;
+};
+
 /* A close, or an early write. */
 struct close {
 	uint64_t handle; /* of the file; for a write, the number of its entry */
 	struct closer *closer;
 	uint64_t number; /* its place in the order of both; 0: it is not under way */
 	int64_t end_ms;  /* from then on nobody waits for it */
+	struct place shared; /* of a write to a file that others may have open; else zeroed */
 	UT_hash_handle hh;
 	struct close *prev, *next;
 };
 
 struct request_aside {
 	struct closer *closer;
-	uint64_t mark;
+	uint64_t mark, write_mark;
+	struct place place;
 	size_t len;
 	uint64_t request[];
 };
@@ -62,6 +72,7 @@ static struct closer *closers;
 static struct close *expected, *under_way, *writes;
 static struct barrier *barriers;
 static uint64_t last_number;
+static atomic_uint shared_writes;
 static unsigned int idle_ticks;
 static int wake_fd = -1;
 
@@ -123,6 +134,17 @@ static const struct close *find_awaited(const struct close *list, uint64_t job, 
 	return NULL;
 }
 
+/* Returns a close or write of @job that the request @r has to wait for, or NULL. */
+static const struct close *find_ahead(uint64_t job, const struct request_aside *r)
+{
+	const struct close *c = find_awaited(writes, job, r->write_mark);
+
+	while (c && (!c->shared.peer ||
+		     (c->shared.peer == r->place.peer && c->shared.mount == r->place.mount)))
+		c = find_awaited(c->next, job, r->write_mark);
+	return c ? c : find_awaited(under_way, job, r->mark);
+}
+
 /* ------------------------------------------------------------------ files */
 
 static void add_close(uint64_t handle, uint64_t job)
@@ -172,7 +194,12 @@ void closes_end(uint64_t handle)
 
 /* ------------------------------------------------------------------ early writes */
 
-void closes_begin_write(uint64_t entry, uint64_t job)
+static struct place place_of(const struct inode *i)
+{
+	return i ? (struct place){i->peer, i->fh.mount} : (struct place){};
+}
+
+void closes_begin_write(uint64_t entry, uint64_t job, const struct call *write)
 {
 	struct closer *closer;
 	struct close *c;
@@ -185,6 +212,9 @@ void closes_begin_write(uint64_t entry, uint64_t job)
 	if (!c)
 		return;
 	*c = (struct close){.handle = entry, .closer = closer};
+	if (write->h.flags & MFS_FLAG_OUTPUT)
+		c->shared = place_of(write->inode);
+	shared_writes += c->shared.peer != NULL;
 	closer->writes++;
 	set_under_way(&writes, c);
 }
@@ -200,6 +230,10 @@ void closes_end_write(uint64_t entry)
 		return;
 	DL_DELETE(writes, c);
 	c->closer->writes--;
+	if (c->shared.peer) {
+		shared_writes--;
+		pthread_cond_broadcast(&ended);
+	}
 	if (barriers)
 		(void)eventfd_write(wake_fd, 1);
 	free(c);
@@ -247,7 +281,7 @@ static bool tells_nobody(uint32_t opcode)
 static void await_turn(const struct request_aside *r)
 {
 	LOCK_SCOPE(&lock);
-	for (const struct close *c; (c = find_awaited(under_way, r->closer->job, r->mark));) {
+	for (const struct close *c; (c = find_ahead(r->closer->job, r));) {
 		const struct timespec end = clock_deadline(c->end_ms - clock_ms());
 
 		pthread_cond_clockwait(&ended, &lock, CLOCK_MONOTONIC, &end);
@@ -268,24 +302,34 @@ static void *run_aside(void *arg)
 	return NULL;
 }
 
+static struct place find_place(uint64_t node)
+{
+	_cleanup_inode_ struct inode *i = inode_get(node);
+
+	return place_of(i);
+}
+
 bool closes_put_aside(const struct fuse_in_header *h, size_t len, uint64_t mark)
 {
 	const bool is_release = h->opcode == FUSE_RELEASE;
+	struct request_aside head = {.mark = mark, .len = len}, *r;
 	const struct close *c;
-	struct request_aside *r;
 	uint64_t job;
 
-	if (tells_nobody(h->opcode) || (!is_release && !h->pid))
+	if ((!mark && !shared_writes) || tells_nobody(h->opcode) || (!is_release && !h->pid))
 		return false;
 	job = is_release ? 0 : caller_job((pid_t)h->pid);
+	head.place = find_place(h->nodeid);
 	LOCK_SCOPE(&lock);
+	head.write_mark = last_number;
 	/* A release has no caller, and belongs to the job of its file. */
 	c = is_release ? find_close(((const struct fuse_release_in *)(h + 1))->fh) : NULL;
-	c = find_awaited(under_way, c ? c->closer->job : job, mark);
+	c = find_ahead(c ? c->closer->job : job, &head);
 	r = c && c->closer->aside < ASIDE_MAX ? malloc(sizeof(*r) + len) : NULL;
 	if (!r)
 		return false;
-	*r = (struct request_aside){c->closer, mark, len};
+	*r = head;
+	r->closer = c->closer;
 	memcpy(r->request, h, len);
 	if (thread_start(run_aside, r, 0) < 0) {
 		free(r);

@@ -141,7 +141,7 @@ ssize_t open_requests_read(int fd, uint64_t tag, void *buf, size_t len)
 	pthread_mutex_unlock(&lock);
 	if (is_ordinary && n >= (ssize_t)sizeof(struct fuse_in_header) &&
 	    (output_barrier_put_aside(buf, (size_t)n, mark) ||
-	     (mark && closes_put_aside(buf, (size_t)n, mark)))) {
+	     closes_put_aside(buf, (size_t)n, mark))) {
 		errno = EINTR; /* libfuse then reads the next one */
 		return -1;
 	}

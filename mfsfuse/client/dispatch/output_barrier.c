@@ -222,7 +222,7 @@ static void run_request(void *arg)
 	_cleanup_free_ struct request_aside *r = arg;
 	const struct fuse_buf buf = {.size = r->len, .mem = r->request};
 
-	if (!r->close_mark || !closes_put_aside(buf.mem, buf.size, r->close_mark))
+	if (!closes_put_aside(buf.mem, buf.size, r->close_mark))
 		fuse_session_process_buf(client.se, &buf);
 }
 

@@ -148,7 +148,7 @@ static fuse_req_t submit_call(struct call *c, bool may_enter)
 	if (may_enter && queue_try_enter(c))
 		early = steal_ptr(c->req);
 	if (early)
-		closes_begin_write(c->rec->id, writer);
+		closes_begin_write(c->rec->id, writer, c);
 	if (early && queue_make_joinable(c))
 		peer_send_later(p, &c->frame);
 	else if (!c->parked)

@@ -73,8 +73,7 @@ void early_write_send(struct call *c, int flags, call_fn *done)
 	struct peer *p = c->peer;
 	fuse_req_t req;
 
-	/* Another holder may append next, and nothing would keep its line behind an early one. */
-	if (!(flags & O_APPEND) && output_barrier_is_output_file(pid, c->inode->id))
+	if (output_barrier_is_output_file(pid, c->inode->id))
 		c->h.flags |= MFS_FLAG_OUTPUT;
 	if (!prepare_entry(c, flags)) {
 		local_call(c, done);

@@ -298,8 +298,6 @@ static void test_lent_files(void **state)
 		assert_true(IS_HELD(calls[i], last));
 		assert_false(IS_HELD(calls[i], last + 1));
 	}
-	assert_true(IS_HELD(SYS_copy_file_range, 0, 0, last));
-	assert_false(IS_HELD(SYS_copy_file_range, last, 0, 0));
 	assert_true(IS_HELD(SYS_flock, last, LOCK_UN));
 	assert_false(IS_HELD(SYS_write, last));
 	assert_true(IS_HELD(SYS_connect, last));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Passes the calls on relayed files to the deputy, one at a time; see relayed_files.h. */
-#include "job/guest/family/relayed_files.h"
+#include "job/guest/relayed_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,10 +23,11 @@
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/guest/event_loop.h"
-#include "job/guest/family/relayed_mount.h"
+#include "job/guest/relayed_mount.h"
 #include "job/guest/inspector.h"
 
 #define TICK_SECONDS 0.25
+#define EARLY_SECONDS 0.1 /* after a write that the deputy has made */
 #define MEASURE_SECONDS 5
 #define SLEEP_TRIES 2000 /* a thread may not have gone to sleep yet when its request is here */
 #define SLEEP_USEC 500
@@ -53,6 +54,10 @@ struct file {
 	unsigned int opens, own_offsets; /* open files; those with OPENED_WITH_OFFSET */
 	mode_t mode;                     /* as last seen */
 	uint64_t size;                   /* as last seen */
+	uint64_t own_end; /* the end, if all since a truncation was written there; or LINK_AT_END */
+	int home_fd;      /* the deputy's descriptor, if that may get early writes; or -1 */
+	uint64_t next;    /* where those go: an offset, or one of LINK_AT_* */
+	ev_tstamp early_until; /* 0 while none is allowed */
 	/* The kernel passes the parts of a long write one after the other. */
 	pid_t writer;
 	uint64_t length, collected; /* of the whole call; of the parts that the deputy has */
@@ -63,6 +68,7 @@ struct relayed_files {
 	struct streams *streams;
 	struct file files[LINK_STREAM_END];
 	bool has_one_offset;      /* all go on at the family's, as they will after a move */
+	bool needs_home;          /* and so even those that do not write at the end */
 	bool is_inheriting;       /* an open() is ours or criu's */
 	struct request *requests; /* oldest first */
 	struct inspector inspector;
@@ -133,6 +139,19 @@ static void measure_if_long(struct relayed_files *r, struct request *q)
 
 /* ------------------------------------------------------------------------------ requests */
 
+/* Returns the descriptor for whose attributes a stat shim is to ask the deputy, or -1. */
+static int find_asked_fd(const struct relayed_files *r, unsigned int stream)
+{
+	return r->mount.copy->spec->home_numbers ? r->files[stream].home_fd : -1;
+}
+
+static void reply_attributes(const struct relayed_files *r, uint64_t id, unsigned int stream)
+{
+	const struct file *f = &r->files[stream];
+
+	relayed_mount_reply_file(&r->mount, id, stream, f->size, f->mode, find_asked_fd(r, stream));
+}
+
 static void answer(struct relayed_files *r, struct request *q, int64_t result)
 {
 	const struct fuse_write_out written = {.size = (uint32_t)MIN((uint64_t)result, q->len)};
@@ -152,9 +171,14 @@ static void answer(struct relayed_files *r, struct request *q, int64_t result)
 		} else if (q->call == LINK_CALL_TRUNCATE) {
 			f->size = q->argument;
 		}
-		relayed_mount_reply_size(&r->mount, q->id, q->stream, f->size, f->mode);
+		reply_attributes(r, q->id, q->stream);
 	}
 	q->id = 0;
+}
+
+static void note_written(struct file *f, uint64_t at, size_t len)
+{
+	f->next = at > INT64_MAX ? at : at + len;
 }
 
 static void finish(struct relayed_files *r, struct request *q, int64_t result)
@@ -178,6 +202,8 @@ void relayed_files_on_result(struct relayed_files *r, int64_t result)
 			result = (uint64_t)result > f->collected ? result - (int64_t)f->collected
 								 : -ENOSPC;
 		f->length = f->collected = 0;
+		f->early_until = result == (int64_t)q->len ? ev_now(event_loop) + EARLY_SECONDS : 0;
+		note_written(f, q->argument, q->len);
 	}
 	finish(r, q, result);
 }
@@ -279,13 +305,15 @@ static void add_request(struct relayed_files *r, const struct relayed_request *f
  */
 static void do_getattr(struct relayed_files *r, const struct relayed_request *q)
 {
+	const struct fuse_getattr_in *in = q->body;
 	const struct job_copy *c = r->mount.copy;
 
-	if (job_copy_is_running(c) && !c->stopped && q->uid == c->spec->uid)
+	/* The shim asks the deputy anyway. A request with a handle is the kernel's own. */
+	if (job_copy_is_running(c) && !c->stopped && q->uid == c->spec->uid &&
+	    (find_asked_fd(r, q->stream) < 0 || in->getattr_flags & FUSE_GETATTR_FH))
 		add_request(r, q, (struct request){.call = LINK_CALL_SIZE}, NULL);
 	else
-		relayed_mount_reply_size(&r->mount, q->id, q->stream, r->files[q->stream].size,
-					 r->files[q->stream].mode);
+		reply_attributes(r, q->id, q->stream);
 }
 
 static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
@@ -293,6 +321,7 @@ static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
 	const struct fuse_setattr_in *in = q->body;
 	struct request head = {.call = LINK_CALL_TOUCH, .second = UTIME_OMIT};
 
+	r->files[q->stream].own_end = in->valid & FATTR_SIZE ? in->size : r->files[q->stream].own_end;
 	if (in->valid & FATTR_SIZE)
 		head = (struct request){.call = LINK_CALL_TRUNCATE, .argument = in->size};
 	else if (in->valid & (FATTR_UID | FATTR_GID))
@@ -309,18 +338,47 @@ static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
 	add_request(r, q, head, NULL);
 }
 
+/* Returns an offset, or one of LINK_AT_*. */
+static uint64_t place_write(struct relayed_files *r, struct file *f, const struct fuse_write_in *in)
+{
+	if (in->fh == OPENED_BY_FAMILY)
+		return in->flags & O_APPEND ? LINK_AT_END : LINK_AT_OFFSET;
+	if (!(in->flags & O_APPEND)) {
+		f->own_end = f->own_end == in->offset ? in->offset + in->size : LINK_AT_END;
+		r->has_one_offset &= f->own_end != LINK_AT_END || r->needs_home;
+	}
+	if (r->has_one_offset)
+		return LINK_AT_END;
+	return in->flags & O_APPEND ? LINK_AT_OWN_END : in->offset;
+}
+
+/* While the link is down, the job goes on as far as the window allows. */
+static bool may_go_early(const struct relayed_files *r, const struct request *q)
+{
+	const struct file *f = &r->files[q->stream];
+
+	return f->home_fd >= 0 && !r->requests && !f->length && f->next == q->argument &&
+	       f->early_until > (streams_has_path(r->streams) ? ev_now(event_loop) : 0) &&
+	       !may_be_part(q);
+}
+
 static void do_write(struct relayed_files *r, const struct relayed_request *q)
 {
 	const struct fuse_write_in *in = q->body;
-	struct request head = {.call = LINK_CALL_WRITE, .argument = in->offset, .len = in->size};
+	const struct fuse_write_out written = {.size = in->size};
+	struct file *f = &r->files[q->stream];
+	const struct request head = {.tid = q->tid,
+				     .call = LINK_CALL_WRITE,
+				     .stream = q->stream,
+				     .argument = place_write(r, f, in),
+				     .len = in->size};
 
-	if (in->fh == OPENED_BY_FAMILY)
-		head.argument = in->flags & O_APPEND ? LINK_AT_END : LINK_AT_OFFSET;
-	else if (r->has_one_offset)
-		head.argument = LINK_AT_END;
-	else if (in->flags & O_APPEND)
-		head.argument = LINK_AT_OWN_END;
-	add_request(r, q, head, in + 1);
+	if (!may_go_early(r, &head) || !streams_put_early(r->streams, q->stream, in + 1, in->size)) {
+		add_request(r, q, head, in + 1);
+		return;
+	}
+	note_written(f, head.argument, head.len);
+	(void)relayed_mount_reply(&r->mount, q->id, 0, &written, sizeof(written));
 }
 
 static void do_fsync(struct relayed_files *r, const struct relayed_request *q)
@@ -332,7 +390,8 @@ static void do_fsync(struct relayed_files *r, const struct relayed_request *q)
 static bool is_being_restored(const struct job_copy *c)
 {
 	return job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_RESTORING ||
-	       (job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_STARTING && c->spec->restore_file);
+	       (job_copy_state(c) == MOSIX__GUEST_STATE__GUEST_STARTING &&
+		(c->spec->restore_file || c->parking));
 }
 
 static void do_open(struct relayed_files *r, const struct relayed_request *q)
@@ -356,6 +415,8 @@ static void do_open(struct relayed_files *r, const struct relayed_request *q)
 		return;
 	f->opens++;
 	f->own_offsets += out.fh == OPENED_WITH_OFFSET;
+	if (out.fh == OPENED_WITH_OFFSET)
+		f->own_end = LINK_AT_END;
 }
 
 static void do_release(struct relayed_files *r, const struct relayed_request *q)
@@ -406,6 +467,10 @@ int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
 		return 0;
 	fd_close(r->files[stream].pipe);
 	r->files[stream].pipe = steal_fd(fd);
+	/* At home, nothing could keep the job's changes to other files behind an early write. */
+	if (!job_copy_is_at_home(r->mount.copy))
+		r->files[stream].home_fd = descriptor_spec_find_relayed(spec, stream);
+	(void)streams_put_early(r->streams, stream, NULL, 0);
 	result = r->mount.buffer ? 0 : relayed_mount_start(&r->mount);
 	r->is_inheriting = true;
 	if (result == 0)
@@ -436,8 +501,12 @@ static bool has_own_offset(const struct relayed_files *r)
 	return false;
 }
 
-void relayed_files_give_up_offsets(struct relayed_files *r)
+void relayed_files_give_up_offsets(struct relayed_files *r, bool needs_home)
 {
+	r->needs_home = needs_home;
+	for (unsigned int i = 0; !needs_home && i < LINK_STREAM_END; i++)
+		if (r->files[i].own_offsets && r->files[i].own_end == LINK_AT_END)
+			return;
 	for (unsigned int i = 0; !r->has_one_offset && i < LINK_STREAM_END; i++)
 		if (r->files[i].own_offsets)
 			add_request(r, &(struct relayed_request){.stream = i},
@@ -453,8 +522,8 @@ bool relayed_files_let_go(const struct relayed_files *r, struct err *why)
 			"it waits for a write to a file of its home; try again in a moment");
 	else if (has_own_offset(r))
 		err_set(why, 0,
-			"it has opened a shared output file again, as /dev/stdout or the "
-			"like; try again when that is closed");
+			"it has opened its output file again, as /dev/stdout or the like, and "
+			"would write there before the end; try again when that is closed");
 	return !r->requests && !has_own_offset(r);
 }
 
@@ -481,7 +550,7 @@ struct relayed_files *relayed_files_new(const struct job_copy *copy, struct stre
 	r->streams = streams;
 	r->inspector = (struct inspector){.copy = copy, .arg = r};
 	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-		r->files[i] = (struct file){.pipe = -1, .mode = 0600};
+		r->files[i] = (struct file){.pipe = -1, .mode = 0600, .home_fd = -1};
 	ev_timer_init(&r->tick, on_tick, 0, TICK_SECONDS);
 	r->tick.data = r;
 	return r;

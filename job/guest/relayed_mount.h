@@ -4,8 +4,8 @@
  * descriptors of the job lead to it. This module answers what needs no deputy. It does without
  * libfuse, because each job would pay for loading that.
  */
-#ifndef MOSIX_JOB_GUEST_FAMILY_RELAYED_MOUNT_H
-#define MOSIX_JOB_GUEST_FAMILY_RELAYED_MOUNT_H
+#ifndef MOSIX_JOB_GUEST_RELAYED_MOUNT_H
+#define MOSIX_JOB_GUEST_RELAYED_MOUNT_H
 
 #include <ev.h>
 #include <linux/fuse.h>
@@ -44,8 +44,9 @@ int relayed_mount_open(struct relayed_mount *m, unsigned int stream, int flags);
 /* @error is 0 or a negative errno. Returns false if nobody waits for the reply. */
 bool relayed_mount_reply(const struct relayed_mount *m, uint64_t id, int error, const void *body,
 			 size_t len);
-void relayed_mount_reply_size(const struct relayed_mount *m, uint64_t id, unsigned int stream,
-			      uint64_t size, mode_t mode);
+/* Unless @home_fd is negative, a stat shim will ask the deputy about that descriptor. */
+void relayed_mount_reply_file(const struct relayed_mount *m, uint64_t id, unsigned int stream,
+			      uint64_t size, mode_t mode, int home_fd);
 /* Breaks the connection, so that all calls fail. */
 void relayed_mount_stop(struct relayed_mount *m);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Mounts the file system, reads its requests and knows its names; see relayed_mount.h. */
-#include "job/guest/family/relayed_mount.h"
+#include "job/guest/relayed_mount.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "ckpt/files/stat_shim_layout.h"
 #include "ckpt/process/relayed_name.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -71,12 +72,16 @@ static void reply_attributes(const struct relayed_mount *m, uint64_t id, struct 
 	(void)relayed_mount_reply(m, id, 0, &out, sizeof(out));
 }
 
-void relayed_mount_reply_size(const struct relayed_mount *m, uint64_t id, unsigned int stream,
-			      uint64_t size, mode_t mode)
+void relayed_mount_reply_file(const struct relayed_mount *m, uint64_t id, unsigned int stream,
+			      uint64_t size, mode_t mode, int home_fd)
 {
 	struct fuse_attr attr = describe(m, FIRST_INODE + stream, size);
 
 	attr.mode = S_IFREG | mode;
+	if (home_fd >= 0) {
+		attr.atime = (uint64_t)KEPT_ATIME_SECONDS;
+		attr.atimensec = KEY_OF_RELAYED | (uint32_t)home_fd;
+	}
 	reply_attributes(m, id, attr);
 }
 

@@ -1,9 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A child gets a *relayed file* in place of an output file that it shares with its family. That is
- * a file of a private FUSE mount, which the guest serves. The deputy repeats each write on the real
- * open file, with one call, and only then does the child's call return. So offset, order and errors
+ * A job gets a *relayed file* in place of an output file that it shares with others, unless it is
+ * lent the real one (lent_files.h). That is a file of a private FUSE mount, which the guest serves.
+ * The deputy repeats each write on the real open file, and never splits one. So offset and order
  * are those of a process at home, whatever number the descriptor has by then.
+ *
+ * A write returns when the deputy has made it. But away from home, those that follow within a tenth
+ * of a second return *early*, and travel like the output of a pipe (output_barrier.h). If one of
+ * those fails, the deputy says so and fails too.
+ *
+ * Away from home, the stat shim takes the file for a kept descriptor (doc/carried.md), so the job
+ * sees the attributes of the real one.
  *
  * The kernel does not tell FUSE of an lseek(), so the inherited descriptor cannot seek; the tether
  * forwards that call (job/guest/tether/deputy_calls.h). A process that opens /dev/stdout gets an
@@ -12,8 +19,8 @@
  * The stream keeps its pipe. The guest holds the job's end of that while the file is open, so the
  * stream ends and moves like any other (ckpt/preload/dump/hide_relayed.h).
  */
-#ifndef MOSIX_JOB_GUEST_FAMILY_RELAYED_FILES_H
-#define MOSIX_JOB_GUEST_FAMILY_RELAYED_FILES_H
+#ifndef MOSIX_JOB_GUEST_RELAYED_FILES_H
+#define MOSIX_JOB_GUEST_RELAYED_FILES_H
 
 #include "job/guest/streams.h"
 
@@ -32,10 +39,10 @@ void relayed_files_before_wait(struct relayed_files *r);
 /* True while a call waits for the deputy. Its thread cannot be frozen until then. */
 bool relayed_files_is_busy(const struct relayed_files *r);
 /*
- * No offset of a process's own survives a move, but a child that needs its home must get there.
- * After this call, all write at the end of the file.
+ * No offset of a process's own survives a move. So this lets all write at the end of the file, if
+ * they do so anyway or the job @needs_home.
  */
-void relayed_files_give_up_offsets(struct relayed_files *r);
+void relayed_files_give_up_offsets(struct relayed_files *r, bool needs_home);
 /* Returns false, and says @why, if the job must not be dumped now. */
 bool relayed_files_let_go(const struct relayed_files *r, struct err *why);
 /* Makes all calls fail from now on, so that the job's processes can die, and ends the streams. */
