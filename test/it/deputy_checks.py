@@ -384,6 +384,15 @@ def tstp():
     equal(ended(p), -signal.SIGTERM, "status")
 
 
+@check("a job that handles SIGTSTP goes on, and so does mosix-run")
+def handled_tstp():
+    p = start("bash", "-c", "trap 'echo caught; n=20' TSTP; echo ready; until ((n && !--n)); do sleep 0.05; done",
+              stdout=subprocess.PIPE)
+    p.stdout.readline()
+    p.send_signal(signal.SIGTSTP)
+    equal((p.communicate(timeout=10 * PATIENCE)[0], p.returncode), (b"caught\n", 0), "output and status")
+
+
 @check("kill -STOP of mosix-run stops the job, kill -CONT continues both")
 def sigstop():
     if "MOSIX_CONTROL" in os.environ:

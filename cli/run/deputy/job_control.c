@@ -8,15 +8,18 @@
 
 #include "common/clock.h"
 
-/* How long the job may take to report its stop before the user gets the shell back anyway. */
+/* How long SIGTSTP may take to reach the job before the user gets the shell back anyway. */
 #define STOP_WAIT_MS 300
 /* How late LINK_STOPPED may arrive for a stop of the deputy that is already over. */
 #define STALE_STOP_MS 1000
+#define OWN_STOP_MS 3000
 
 struct job_control {
 	struct job_control_parts parts;
 
 	int64_t stop_deadline_ms; /* to stop ourselves without LINK_STOPPED; 0 = none */
+	uint64_t stop_message;    /* the number of the control message with that SIGTSTP */
+	int64_t own_stop_ms;      /* until then, LINK_STOPPED answers a SIGTSTP that we have got */
 	int64_t stale_stop_ms;    /* until then, LINK_STOPPED belongs to a stop that is over */
 	int forwarded_stop;       /* SIGTTIN or SIGTTOU, if the job has got it from us */
 	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
@@ -79,7 +82,7 @@ void job_control_stop(struct job_control *j, int sig, bool group)
 {
 	home_exchange(j->parts.home);
 	outputs_flush(j->parts.outputs);
-	j->stop_deadline_ms = 0;
+	j->stop_deadline_ms = j->own_stop_ms = 0;
 	j->awaits_cont = !j->is_killed;
 	/* A stop now would discard the pending SIGCONT, and nobody would send it again. */
 	if (j->is_killed || is_pending(SIGCONT))
@@ -113,15 +116,18 @@ void job_control_note_signal(struct job_control *j, int sig, bool is_ignored)
 	if (is_terminal_stop(sig))
 		j->forwarded_stop = sig;
 	j->cont_under_way &= !is_stop;
-	if (sig == SIGTSTP && !is_ignored)
-		j->stop_deadline_ms =
-			clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
+	if (sig != SIGTSTP || is_ignored)
+		return;
+	j->stop_deadline_ms =
+		clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
+	j->stop_message = endpoint_control_put_total(j->parts.ep) + 1;
+	j->own_stop_ms = clock_ms() + OWN_STOP_MS;
 }
 
 void job_control_on_stopped(struct job_control *j, int sig)
 {
 	struct terminal *terminal = j->parts.terminal;
-	bool ours = j->stop_deadline_ms != 0;
+	bool ours = clock_ms() < j->own_stop_ms;
 
 	/* Home has stopped the job because we were stopped, and we run again. */
 	if (sig == LINK_STOPPED_WITH_DEPUTY) {
@@ -157,8 +163,18 @@ void job_control_on_continued(struct job_control *j)
 	/* Unless we stopped ourselves, the report of a stop may be on its way. */
 	j->cont_under_way |= !j->stopped_self;
 	j->stopped_self = false;
-	j->stop_deadline_ms = 0;
+	j->stop_deadline_ms = j->own_stop_ms = 0;
 	continue_job(j);
+}
+
+/* A typed SIGTSTP may have gone as a key. */
+static bool has_reached_job(const struct job_control *j)
+{
+	const struct endpoint *ep = j->parts.ep;
+
+	return !connection_is_lost(j->parts.connection) && endpoint_is_flushed(ep, LINK_TTY_IN) &&
+	       (endpoint_control_is_finished(ep) ||
+		endpoint_control_done_total(ep) >= j->stop_message);
 }
 
 bool job_control_run_due(struct job_control *j)
@@ -170,12 +186,15 @@ bool job_control_run_due(struct job_control *j)
 		continue_job(j);
 		any = true;
 	}
-	if (j->stop_deadline_ms && clock_ms() >= j->stop_deadline_ms) {
-		job_control_stop(j, SIGTSTP, false);
-		j->stale_stop_ms = clock_ms() + STALE_STOP_MS;
-		any = true;
-	}
-	return any;
+	if (!j->stop_deadline_ms || clock_ms() < j->stop_deadline_ms)
+		return any;
+	j->stop_deadline_ms = 0;
+	/* The job has the signal, and may handle it. */
+	if (has_reached_job(j))
+		return any;
+	job_control_stop(j, SIGTSTP, false);
+	j->stale_stop_ms = clock_ms() + STALE_STOP_MS;
+	return true;
 }
 
 int64_t job_control_deadline_ms(const struct job_control *j)
