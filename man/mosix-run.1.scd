@@ -344,20 +344,25 @@ only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* wo
 input at the same time, use *--read-ahead*. Without it, *mosix-run* fails when it notices the other reader; it cannot
 notice one if all bytes of the input are the same.
 
-If you redirect standard input or output to a file, the job gets that file. In these cases it gets a pipe for input,
-and has an output file only while it is at home:
+A file stays a file on every node. The job may share an output file with other programs, as after *2>&1* or in
+*{ a & mosix-run b; } >log*. Each of its writes then stays whole, and goes to the shared offset. Away from home, such a
+file has these limits:
 
-- The descriptor is standard error, or shares its file with standard error, as after *2>&1*. With *--spread* the job
-  gets that file, and the messages of *mosix-run* may then wait until its end.
-- Other processes may write at the same offset, as in *{ a & mosix-run b; } >log*.
-- The file is locked, deleted, or in _/dev/shm_ or _/run_.
+- A write may return before it is in the file. If it then fails, *mosix-run* says so and does not exit with 0.
+- The job comes home to lock the file, or to use *pwrite*(2) or *fallocate*(2). It cannot read or map the file through this
+  descriptor, or seek through a duplicate. *copy_file_range*(2) fails, as it does between two disks.
 
-Away from home, a pipe stands for such an output file. The job can still seek in it, truncate it and sync it. It comes home to lock the file or to use
-*pwrite*(2). It does not leave while it holds a POSIX lock on the file, or while it has opened _/dev/stdout_ and would write
-there before the file's end.
+The job does not move while it holds a POSIX lock on such a file. Nor does it move while it has opened _/dev/stdout_ and would
+write there before the file's end.
 
-A restored job always has a pipe, in which a seek fails with "Illegal seek". So has a job with *--spread* in the cases
-above, and any job for a file in _same_trees_ that it would otherwise open itself.
+In a few cases the job gets a pipe in place of a file, and a seek then fails with "Illegal seek":
+
+- The file is its input, and is deleted or lies in _/dev/shm_ or _/run_.
+- The file lies in _same_trees_.
+- The job has *--spread*, and the file is its standard error alone, or other programs write at the same offset.
+- The file is its output, and the job is restored, or has *--pipe-output* or *--checkpoint-every*.
+
+With *--spread* and *2>&1*, the messages of *mosix-run* may wait until the job's end.
 
 Writes of up to 4096 bytes stay whole when several jobs share a pipe. If a signal to *mosix-run* kills the
 program, and the reader takes no output for 2 seconds, the rest is dropped.
@@ -377,8 +382,7 @@ message, unless you give *--wait-all*. If the job was sent SIGTERM, they get it 
 killed or stopped, so is the job.
 
 *wait*(2) reports a stop only when the job has stopped, or after three seconds if it cannot, as on a silent node.
-Output that was on its way from another node follows after SIGCONT. SIGTSTP stops a job even if it handles that
-signal and means to go on.
+Output that was on its way from another node follows after SIGCONT.
 
 After SIGKILL, the *wait*(2) for *mosix-run* returns only when the job is dead. If the job's node is silent, it
 returns within a few seconds. The job can then change no more files on other nodes, but it keeps its locks and its own

@@ -99,11 +99,9 @@ If workers cannot leave although another node has a free CPU, *mosix-run* prints
 
 # SHARED FILES
 
-A child may share an output file with its relatives, as in *xargs -P >out*. Each write then goes home, and stays
-whole up to 64 MiB. That takes a round trip, so a program that writes a lot is faster with a file of its own.
-
-On such a descriptor, locks, *pwrite*(2) and *mmap*(2) fail, and *lseek*(2) may fail too. The child cannot detect
-that its input is also its output, so do not use one file for both. After *>>* without *2>&1*, the child has the file itself.
+A child may share an output file with its relatives, as in *xargs -P >out*. Each write stays whole up to 64 MiB. On
+such a descriptor, locks, *pwrite*(2) and *mmap*(2) fail, and *lseek*(2) may fail too. After *>>* without *2>&1*, the child
+has the file itself.
 
 A shared input file keeps one offset, as in *while read f; do prog & done <list*. A child comes home if it reads such a
 file often, or maps or duplicates it.

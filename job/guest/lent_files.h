@@ -5,8 +5,9 @@
  * the job shares with the deputy and its callers. Descriptor.lends_file marks these streams.
  *
  * The stream stays idle and open until the job ends or leaves. Our searches skip the file, and a
- * dump takes it for the stream's pipe (common/files/lent_file.h). Away from home, the tether
- * catches the calls that a pipe would refuse (tether/deputy_calls.h).
+ * dump takes it for the stream's pipe (common/files/lent_file.h). Away from home, the job has a
+ * relayed file (relayed_files.h), and the tether catches the calls that this would refuse
+ * (tether/deputy_calls.h).
  *
  * An open of /dev/stdout gives the job a further open file, which becomes the same stream. So the
  * job leaves only while that writes at the end of the file, where the deputy then goes on.

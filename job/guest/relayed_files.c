@@ -23,8 +23,8 @@
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/guest/event_loop.h"
-#include "job/guest/relayed_mount.h"
 #include "job/guest/inspector.h"
+#include "job/guest/relayed_mount.h"
 
 #define TICK_SECONDS 0.25
 #define EARLY_SECONDS 0.1 /* after a write that the deputy has made */
@@ -321,7 +321,8 @@ static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
 	const struct fuse_setattr_in *in = q->body;
 	struct request head = {.call = LINK_CALL_TOUCH, .second = UTIME_OMIT};
 
-	r->files[q->stream].own_end = in->valid & FATTR_SIZE ? in->size : r->files[q->stream].own_end;
+	r->files[q->stream].own_end =
+		in->valid & FATTR_SIZE ? in->size : r->files[q->stream].own_end;
 	if (in->valid & FATTR_SIZE)
 		head = (struct request){.call = LINK_CALL_TRUNCATE, .argument = in->size};
 	else if (in->valid & (FATTR_UID | FATTR_GID))
@@ -373,7 +374,8 @@ static void do_write(struct relayed_files *r, const struct relayed_request *q)
 				     .argument = place_write(r, f, in),
 				     .len = in->size};
 
-	if (!may_go_early(r, &head) || !streams_put_early(r->streams, q->stream, in + 1, in->size)) {
+	if (!may_go_early(r, &head) ||
+	    !streams_put_early(r->streams, q->stream, in + 1, in->size)) {
 		add_request(r, q, head, in + 1);
 		return;
 	}

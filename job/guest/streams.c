@@ -69,7 +69,7 @@ struct streams {
 
 	struct endpoint *ep;
 	struct lane *lane;
-	uint64_t lane_mark; /* when the path was last filled */
+	uint64_t lane_mark;  /* when the path was last filled */
 	bool path_up;        /* the job link has a path (LinkUp) */
 	struct chan *direct; /* that path, unless it leads through the daemon */
 	ev_io direct_io;

@@ -620,7 +620,8 @@ static bool has_news(const struct endpoint *ep, unsigned int except)
 	for (unsigned int s = 0; s < ep->stream_end; s++) {
 		const struct sender *o = &ep->streams[s].out;
 
-		if ((s != except && o->sent < o->base + o->queue.len) || (o->eof && !o->eof_sent && !o->eof_acked))
+		if ((s != except && o->sent < o->base + o->queue.len) ||
+		    (o->eof && !o->eof_sent && !o->eof_acked))
 			return true;
 	}
 	return ep->control_sent < ep->out.last;

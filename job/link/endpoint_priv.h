@@ -16,8 +16,8 @@ struct sender {
 	bool eof_sent;  /* on this path */
 	bool eof_acked; /* the receiver has delivered the EOF */
 	bool broken;
-	bool answer_due;   /* the reply to BROKEN must still be sent */
-	uint64_t consumed; /* once broken: bytes that the receiver consumed */
+	bool answer_due;     /* the reply to BROKEN must still be sent */
+	uint64_t consumed;   /* once broken: bytes that the receiver consumed */
 	bool has_writes;     /* endpoint_put_write() has been called, */
 	uint64_t writes_end; /* and has put the bytes before this offset */
 };

@@ -51,9 +51,9 @@ enum lane_kind {
 	LANE_LISTEN,  /* with the backlog @value */
 	/* A struct lane_forward, for @id or else the descriptor @value; see enum lane_forwarded. */
 	LANE_FORWARD,
-	LANE_HATCH,   /* gives a socket through which a guest at home can pass descriptors */
-	LANE_GIFT,    /* take the next one from there */
-	LANE_SYNC,    /* close that socket; the result shows that all earlier records have acted */
+	LANE_HATCH, /* gives a socket through which a guest at home can pass descriptors */
+	LANE_GIFT,  /* take the next one from there */
+	LANE_SYNC,  /* close that socket; the result shows that all earlier records have acted */
 
 	/* From the deputy. */
 	LANE_RESULT,     /* its descriptor or a negative errno; for a socket, struct socket_facts */

@@ -8,8 +8,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/run/family/proxy.h"
 #include "cli/run/deputy/relayed_output.h"
+#include "cli/run/family/proxy.h"
 #include "cli/run/family/semaphores.h"
 #include "common/clock.h"
 #include "common/fd.h"

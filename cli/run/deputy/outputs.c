@@ -387,7 +387,8 @@ int outputs_answer_call(struct outputs *o, const struct link_frame *f)
 {
 	const uint64_t args[LINK_CALL_WORDS] = {le_get64(f->data), le_get64(f->data + 8),
 						le_get64(f->data + 16)};
-	const unsigned int stream = args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
+	const unsigned int stream =
+		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
 	uint8_t result[sizeof(int64_t)];
 
 	le_put(result, (uint64_t)relayed_output_call(stream, outputs_fd(o, stream), f->arg, args),

@@ -109,7 +109,8 @@ static int64_t find_size_and_mode(int fd)
 
 	if (fstat(fd, &st) < 0)
 		return -1;
-	return MIN(st.st_size, LINK_SIZE_MASK) | (int64_t)(st.st_mode & ALLPERMS) << LINK_MODE_SHIFT;
+	return MIN(st.st_size, LINK_SIZE_MASK) | (int64_t)(st.st_mode & ALLPERMS)
+							 << LINK_MODE_SHIFT;
 }
 
 int64_t relayed_output_call(unsigned int stream, int fd, enum link_call call,

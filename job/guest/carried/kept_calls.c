@@ -302,7 +302,9 @@ static void ask(struct errand *e)
 		return;
 	}
 	e->state = KEPT_CALL_ASKED;
-	carried_ask(e->carried, (struct lane_record){LANE_FORWARD, entry ? entry->id : 0, e->relayed_fd, &f, sizeof(f)},
+	carried_ask(e->carried,
+		    (struct lane_record){LANE_FORWARD, entry ? entry->id : 0, e->relayed_fd, &f,
+					 sizeof(f)},
 		    on_result, e);
 }
 

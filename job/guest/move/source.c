@@ -576,9 +576,9 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 {
 	struct moment of_guest = {.kind = MOMENT_BAD};
 
-	relayed_files_give_up_offsets(g->relayed, tether_needs_home() &&
-							  !job_copy_is_saving(&g->copy) &&
-							  source.to.node == jobid_home(g->copy.job));
+	relayed_files_give_up_offsets(g->relayed,
+				      tether_needs_home() && !job_copy_is_saving(&g->copy) &&
+					      source.to.node == jobid_home(g->copy.job));
 	if (!tether_lets_go(g->tether, &of_guest.why) ||
 	    !relayed_files_let_go(g->relayed, &of_guest.why)) {
 		m = &of_guest;

@@ -45,8 +45,8 @@ struct place {
 struct close {
 	uint64_t handle; /* of the file; for a write, the number of its entry */
 	struct closer *closer;
-	uint64_t number; /* its place in the order of both; 0: it is not under way */
-	int64_t end_ms;  /* from then on nobody waits for it */
+	uint64_t number;     /* its place in the order of both; 0: it is not under way */
+	int64_t end_ms;      /* from then on nobody waits for it */
 	struct place shared; /* of a write to a file that others may have open; else zeroed */
 	UT_hash_handle hh;
 	struct close *prev, *next;

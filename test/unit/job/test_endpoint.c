@@ -444,6 +444,38 @@ static void test_end_follows_other_streams(void **state)
 	assert_false(endpoint_has_new_event(p->guest));
 }
 
+/* Passes one frame of the guest, and returns how many bytes the deputy may then write. */
+static size_t pass_frame(struct pair *p)
+{
+	const uint8_t *data;
+	struct link_frame f;
+
+	assert_true(endpoint_next_to_send(p->guest, &f));
+	assert_int_equal(endpoint_receive(p->deputy, &f), 0);
+	return endpoint_pending(p->deputy, LINK_ERR, &data);
+}
+
+static void test_writes_stay_whole(void **state)
+{
+	static const uint8_t data[LINK_DATA_MAX + 1];
+	struct pair *p = *state;
+	struct link_frame f;
+
+	assert_int_equal(endpoint_put_write(p->guest, LINK_ERR, data, sizeof(data)), 0);
+	assert_int_equal(pass_frame(p), 0);
+	assert_int_equal(pass_frame(p), sizeof(data));
+	assert_int_equal(endpoint_put_write(p->guest, LINK_ERR, data, 1), 0);
+	assert_false(endpoint_next_to_send(p->guest, &f));
+	assert_int_equal(endpoint_put(p->guest, LINK_OUT, data, 1), 0);
+	assert_int_equal(pass_frame(p), sizeof(data) + 1);
+
+	assert_int_equal(endpoint_put(p->guest, LINK_ERR, data, 5), 0);
+	exchange(p->guest, p->deputy);
+	assert_false(endpoint_is_collected(p->deputy, LINK_ERR));
+	endpoint_delivered(p->deputy, LINK_ERR, sizeof(data) + 1);
+	assert_true(endpoint_is_collected(p->deputy, LINK_ERR));
+}
+
 static void test_window_size_is_the_latest(void **state)
 {
 	struct pair *p = *state;
@@ -578,6 +610,7 @@ int main(void)
 		cmocka_unit_test(test_cuts_and_moves),
 		cmocka_unit_test(test_first_input),
 		cmocka_unit_test_setup_teardown(test_window, pair_setup, pair_teardown),
+		cmocka_unit_test_setup_teardown(test_writes_stay_whole, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_held_acks, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_broken_survives_a_cut, pair_setup,
 						pair_teardown),
