@@ -85,7 +85,7 @@ A job reaches the servers on its home's loopback and unix sockets, such as a dat
 such connections move with the job. The server sees the process ID of *mosix-run*. As on a network, a write
 returns before its data arrive.
 
-A job comes home if it needs more than that, for example to listen, to send datagrams or to wait at a named
+A job comes home if it needs more than that, for example to listen, to send datagrams or to use a named
 pipe. A detached job comes home for any such connection. *mosixctl explain* says why it came. If the job cannot
 come, *mosix-run* says so, and the job makes that system call on its present node.
 
@@ -185,8 +185,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Calls *getppid*(2) after the caller of *mosix-run* has ended
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
-:  Away, no data passes between it and home's processes. You get no warning if the job has made that pipe, or has
-   opened it once to read and once to write.
+:  It comes home for that. If it has *--lock*, or you move it away again, no data passes between it and home's processes.
+   A static program may have to repeat that open after EINTR.
 |  Uses System V IPC or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs, and X11 windows may show wrong pixels.
    You are warned only of some clashes. Use *-h*, and *--home-shm* for named semaphores.

@@ -91,13 +91,22 @@ try "and named pipes, in both directions" named_pipe
 
 hasty_pipe() {
 	assert_match "$(script <<-'SH'
-		$job -n n2 sh -c 'mkfifo own; exec 3<>own; echo token >&3; head -n 1 <&3'
+		$job -L -n n2 sh -c 'mkfifo own; exec 3<>own; echo token >&3; head -n 1 <&3'
 		$job -n n2 sh -c 'test -p own && echo found'
-		$job -n n2 sh -c 'exec 3<>own; echo lost >&3'
+		$job -L -n n2 sh -c 'exec 3<>own; echo lost >&3'
 	SH
 	)" '^token.found.mosix-run: .* named pipe own without waiting; [^:]*$'
 }
-try "the user is told if a job opens another's named pipe without waiting" hasty_pipe
+try "the user is told if a locked job opens another's named pipe without waiting" hasty_pipe
+
+own_pipe() {
+	assert_match "$(script <<-'SH'
+		$job -n n2 sh -c "mkfifo control; exec 3<>control; $waits; head -n 1 <&3" &
+		await ready; mosixctl explain $!; echo stop 1<>control; : >go; wait $!
+	SH
+	)" 'came home because process [0-9]+ opens the named pipe control\..*stop$'
+}
+try "any other job comes home for that, also if it has made the pipe" own_pipe
 
 system_v() {
 	assert_match "$(script <<-'SH'

@@ -60,12 +60,16 @@ static const struct sock_filter mappings[] = {
 	SKIP(BPF_JSET, MAP_SHARED, 0, 1), HOLD,          ALLOW,
 };
 
-/* This part holds the calls for IPC and named pipes, which work only at home. */
-static const struct sock_filter sharing[] = {
+/* System V IPC and named pipes work only at home. */
+static const struct sock_filter ipc_calls[] = {
 	SKIP(BPF_JEQ, SYS_semtimedop, 4, 0), SKIP(BPF_JGE, SYS_shmget, 0, 4),
 	SKIP(BPF_JGT, SYS_shmctl, 0, 2),     SKIP(BPF_JGE, SYS_semget, 0, 2),
 	SKIP(BPF_JGT, SYS_msgctl, 1, 0),     HOLD,
-	HOLD_HASTY_OPEN(SYS_open, args[1]),  HOLD_HASTY_OPEN(SYS_openat, args[2]),
+};
+
+static const struct sock_filter hasty_opens[] = {
+	HOLD_HASTY_OPEN(SYS_open, args[1]),
+	HOLD_HASTY_OPEN(SYS_openat, args[2]),
 };
 
 /* A stand-in (job/carried/stand_in.h) carries no descriptors, credentials or urgent data. */
@@ -326,7 +330,9 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	if (c->view.token)
 		count = append_stat_calls(&c->view, ret, count);
 	if (holds_sharing)
-		APPEND(ret, count, sharing);
+		APPEND(ret, count, ipc_calls);
+	if (holds_sharing || (is_away && !spec->lock))
+		APPEND(ret, count, hasty_opens);
 	if (is_away) {
 		APPEND(ret, count, mappings);
 		APPEND(ret, count, locks);

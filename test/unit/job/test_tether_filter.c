@@ -196,8 +196,6 @@ static void test_signals(void **state)
 static void test_arguments(void **state)
 {
 	for (unsigned int t = 0; t < TRAITS_END; t++) {
-		const bool shares = t & AWAY && t & AUTOMATIC;
-
 		build(t, 2);
 		assert_int_equal(IS_HELD(SYS_sendto, [5] = 16), t & AWAY && !(t & NETWORK));
 		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED), t & AWAY);
@@ -211,8 +209,8 @@ static void test_arguments(void **state)
 		assert_int_equal(IS_HELD(SYS_ptrace, PTRACE_SEIZE), t & AWAY);
 		assert_false(IS_HELD(SYS_ptrace, PTRACE_SYSCALL));
 		assert_int_equal(IS_HELD(SYS_personality, ADDR_NO_RANDOMIZE), t & AWAY);
-		assert_int_equal(IS_HELD(SYS_open, 0, O_RDWR), shares);
-		assert_int_equal(IS_HELD(SYS_openat, 0, 0, O_NONBLOCK), shares);
+		assert_int_equal(IS_HELD(SYS_open, 0, O_RDWR), t & AWAY);
+		assert_int_equal(IS_HELD(SYS_openat, 0, 0, O_NONBLOCK), t & AWAY);
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_WRONLY));
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_NONBLOCK | O_DIRECTORY));
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_RDWR | O_CREAT | O_EXCL));
