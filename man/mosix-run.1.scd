@@ -348,9 +348,11 @@ A file stays a file on every node. The job may share an output file with other p
 *{ a & mosix-run b; } >log*. Each of its writes then stays whole, and goes to the shared offset. Away from home, such a
 file has these limits:
 
-- A write may return before it is in the file. If it then fails, *mosix-run* says so and does not exit with 0.
-- The job comes home to lock the file, or to use *pwrite*(2) or *fallocate*(2). It cannot read or map the file through this
-  descriptor, or seek through a duplicate. *copy_file_range*(2) fails, as it does between two disks.
+- While the disk has 256 MiB free, a write may return before it is in the file. If it then fails, so do all later ones.
+  *mosix-run* says so, and does not exit with 0.
+- The job comes home to lock the file, or to use *pwrite*(2) or *fallocate*(2). On a duplicate of the descriptor, these
+  calls and *lseek*(2) fail instead. *mmap*(2) fails, and so does *copy_file_range*(2), as between two disks.
+- A long write may wait for *mosix-run*. If you stop that just then, the job cannot move until you continue it.
 
 The job does not move while it holds a POSIX lock on such a file. Nor does it move while it has opened _/dev/stdout_ and would
 write there before the file's end.
@@ -359,6 +361,7 @@ In a few cases the job gets a pipe in place of a file, and a seek then fails wit
 
 - The file is its input, and is deleted or lies in _/dev/shm_ or _/run_.
 - The file lies in _same_trees_.
+- The job is away with *--no-tether*, and shares the file.
 - The job has *--spread*, and the file is its standard error alone, or other programs write at the same offset.
 - The file is its output, and the job is restored, or has *--pipe-output* or *--checkpoint-every*.
 
@@ -382,7 +385,7 @@ message, unless you give *--wait-all*. If the job was sent SIGTERM, they get it 
 killed or stopped, so is the job.
 
 *wait*(2) reports a stop only when the job has stopped, or after three seconds if it cannot, as on a silent node.
-Output that was on its way from another node follows after SIGCONT.
+Output that was on its way from another node follows after SIGCONT. Ctrl-Z may stop a job even if it handles SIGTSTP.
 
 After SIGKILL, the *wait*(2) for *mosix-run* returns only when the job is dead. If the job's node is silent, it
 returns within a few seconds. The job can then change no more files on other nodes, but it keeps its locks and its own

@@ -293,7 +293,8 @@ without *--net*, so that its clients find it. The destination needs free memory 
 # DIFFERENT CPUS
 
 A job counts the CPUs of its home, wherever it runs. If you have queued it or chosen its node (*-n*, *-r*), it counts
-those of the node where it has started.
+those of the node where it has started. A job that counts home's CPUs comes home if it binds a thread to one that its
+node lacks.
 
 A job cannot move to a CPU that lacks a feature of its earlier CPUs, because its programs may use that feature.
 So once it has run on a better CPU, it cannot move back, not even to its home. *mosixctl nodes -l* shows which nodes can

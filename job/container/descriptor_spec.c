@@ -135,7 +135,7 @@ bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream)
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream)
 {
 	if (!s->automatic)
-		return descriptor_spec_find_lent(s, stream);
+		return s->tethered && descriptor_spec_find_lent(s, stream);
 	return s->exact_streams && stream != LINK_CONTROL && !link_is_input(stream) &&
 	       descriptor_spec_is_file(s, stream);
 }

@@ -70,7 +70,9 @@ void lent_files_end(void)
 bool lent_files_await_output(const struct job_copy *c, const struct streams *s)
 {
 	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-		if (descriptor_spec_is_relayed(c->spec, i) && !streams_is_idle(s, i))
+		if ((descriptor_spec_find_lent(c->spec, i) ||
+		     descriptor_spec_is_relayed(c->spec, i)) &&
+		    !streams_is_idle(s, i))
 			return true;
 	return false;
 }

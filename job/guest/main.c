@@ -201,7 +201,7 @@ static bool create_modules(struct guest *g)
 	g->carried = carried_new(c, g->daemon, streams_lane(g->streams));
 	g->travel = travel_new(&g->copy, g->carried, streams_lane(g->streams));
 	g->tether = tether_new(&g->copy, g->daemon, g->streams, g->carried);
-	g->relayed = relayed_files_new(c, g->streams);
+	g->relayed = relayed_files_new(c, g->streams, g->carried);
 	g->barrier = output_barrier_new(c, g->daemon, g->streams, g->carried);
 	g->kill_orders = kill_orders_new(c, g->daemon);
 	g->stats = stats_new(c, g->daemon, g->probes, g->tether);

@@ -27,7 +27,8 @@
 #include "job/guest/relayed_mount.h"
 
 #define TICK_SECONDS 0.25
-#define EARLY_SECONDS 0.1 /* after a write that the deputy has made */
+#define CALL_READ LINK_CALL_POLL /* which no file needs; a read takes the lane */
+#define NO_END UINT64_MAX
 #define MEASURE_SECONDS 5
 #define SLEEP_TRIES 2000 /* a thread may not have gone to sleep yet when its request is here */
 #define SLEEP_USEC 500
@@ -35,7 +36,7 @@
 #define QUICK_USEC 10
 
 /* The handle of an open file. */
-enum opened { OPENED_BY_FAMILY, OPENED_TO_APPEND, OPENED_WITH_OFFSET };
+enum opened { OPENED_SHARED, OPENED_TO_APPEND, OPENED_WITH_OFFSET };
 
 struct request {
 	uint64_t id; /* 0 once it is answered */
@@ -54,10 +55,10 @@ struct file {
 	unsigned int opens, own_offsets; /* open files; those with OPENED_WITH_OFFSET */
 	mode_t mode;                     /* as last seen */
 	uint64_t size;                   /* as last seen */
-	uint64_t own_end; /* the end, if all since a truncation was written there; or LINK_AT_END */
-	int home_fd;      /* the deputy's descriptor, if that may get early writes; or -1 */
-	uint64_t next;    /* where those go: an offset, or one of LINK_AT_* */
-	ev_tstamp early_until; /* 0 while none is allowed */
+	uint64_t own_end;     /* the end, if all since a truncation was written there; or NO_END */
+	int home_fd;          /* the deputy's descriptor, or -1 */
+	uint64_t next;        /* where an early write goes: an offset, or one of LINK_AT_* */
+	uint64_t early_bytes; /* that are still allowed */
 	/* The kernel passes the parts of a long write one after the other. */
 	pid_t writer;
 	uint64_t length, collected; /* of the whole call; of the parts that the deputy has */
@@ -66,8 +67,9 @@ struct file {
 struct relayed_files {
 	struct relayed_mount mount;
 	struct streams *streams;
+	struct carried *carried;
 	struct file files[LINK_STREAM_END];
-	bool has_one_offset;      /* all go on at the family's, as they will after a move */
+	bool has_one_offset;      /* all go on at the shared one, as they will after a move */
 	bool needs_home;          /* and so even those that do not write at the end */
 	bool is_inheriting;       /* an open() is ours or criu's */
 	struct request *requests; /* oldest first */
@@ -142,7 +144,9 @@ static void measure_if_long(struct relayed_files *r, struct request *q)
 /* Returns the descriptor for whose attributes a stat shim is to ask the deputy, or -1. */
 static int find_asked_fd(const struct relayed_files *r, unsigned int stream)
 {
-	return r->mount.copy->spec->home_numbers ? r->files[stream].home_fd : -1;
+	const struct job_copy *c = r->mount.copy;
+
+	return c->spec->home_numbers && !job_copy_is_at_home(c) ? r->files[stream].home_fd : -1;
 }
 
 static void reply_attributes(const struct relayed_files *r, uint64_t id, unsigned int stream)
@@ -198,11 +202,14 @@ void relayed_files_on_result(struct relayed_files *r, int64_t result)
 	f = &r->files[q->stream];
 	/* The earlier parts have counted as written, and only a full disk stops a write. */
 	if (q->call == LINK_CALL_WRITE) {
+		const bool is_written = result >= 0;
+
+		f->early_bytes = result > 0 && result & LINK_HAS_ROOM ? LINK_EARLY_MAX : 0;
 		if (result >= 0)
-			result = (uint64_t)result > f->collected ? result - (int64_t)f->collected
-								 : -ENOSPC;
+			result = (result & ~LINK_HAS_ROOM) - (int64_t)f->collected;
+		if (result <= 0 && is_written)
+			result = -ENOSPC;
 		f->length = f->collected = 0;
-		f->early_until = result == (int64_t)q->len ? ev_now(event_loop) + EARLY_SECONDS : 0;
 		note_written(f, q->argument, q->len);
 	}
 	finish(r, q, result);
@@ -217,11 +224,41 @@ static bool collects(struct file *f, const struct request *q)
 	return true;
 }
 
+/* The answer is an i64, and then the data. */
+static void on_read(void *arg, uint32_t id, int32_t value, const struct socket_facts *unused)
+{
+	struct relayed_files *r = arg;
+	_cleanup_(fifo_clear) struct fifo got = carried_take_payload(r->carried);
+	struct unpacker u = {.data = fifo_data(&got), .len = got.len};
+	const int64_t result = (int64_t)unpack_u64(&u);
+	struct request *q = r->requests;
+
+	if (!q || q->call != CALL_READ)
+		return;
+	if (!u.failed && result >= 0 && relayed_mount_reply(&r->mount, q->id, 0, u.data, u.len))
+		q->id = 0;
+	finish(r, q, result < 0 ? result : -EIO);
+}
+
+static void ask_for_read(struct relayed_files *r, struct request *q)
+{
+	const struct lane_forward f = {q->argument == LINK_AT_OFFSET ? SYS_read : SYS_pread64,
+				       {0, q->second, q->argument}};
+
+	q->state = REQUEST_SENT;
+	carried_ask(
+		r->carried,
+		(struct lane_record){LANE_FORWARD, 0, r->files[q->stream].home_fd, &f, sizeof(f)},
+		on_read, r);
+}
+
 /* Takes the oldest request as far as it can go now. Returns true if that has finished it. */
 static bool advance(struct relayed_files *r, struct request *q)
 {
 	const uint64_t args[LINK_CALL_WORDS] = {q->stream, q->argument, q->second};
 
+	if (q->state == REQUEST_NEW && q->call == CALL_READ)
+		ask_for_read(r, q);
 	if (q->state == REQUEST_NEW)
 		measure_if_long(r, q);
 	if (inspector_is_busy(&r->inspector))
@@ -339,28 +376,33 @@ static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
 	add_request(r, q, head, NULL);
 }
 
-/* Returns an offset, or one of LINK_AT_*. */
-static uint64_t place_write(struct relayed_files *r, struct file *f, const struct fuse_write_in *in)
+/* A write that is not at the end needs its own offset again. */
+static void follow_own_end(struct relayed_files *r, struct file *f, const struct fuse_write_in *in)
 {
-	if (in->fh == OPENED_BY_FAMILY)
+	if (in->fh == OPENED_SHARED || in->flags & O_APPEND)
+		return;
+	f->own_end = f->own_end == in->offset ? in->offset + in->size : NO_END;
+	if (f->own_end == NO_END && !r->needs_home)
+		r->has_one_offset = false;
+}
+
+/* Returns an offset, or one of LINK_AT_*. */
+static uint64_t place_write(const struct relayed_files *r, const struct fuse_write_in *in)
+{
+	if (in->fh == OPENED_SHARED)
 		return in->flags & O_APPEND ? LINK_AT_END : LINK_AT_OFFSET;
-	if (!(in->flags & O_APPEND)) {
-		f->own_end = f->own_end == in->offset ? in->offset + in->size : LINK_AT_END;
-		r->has_one_offset &= f->own_end != LINK_AT_END || r->needs_home;
-	}
 	if (r->has_one_offset)
 		return LINK_AT_END;
 	return in->flags & O_APPEND ? LINK_AT_OWN_END : in->offset;
 }
 
-/* While the link is down, the job goes on as far as the window allows. */
+/* At home, nothing could keep the job's changes to other files behind an early write. */
 static bool may_go_early(const struct relayed_files *r, const struct request *q)
 {
 	const struct file *f = &r->files[q->stream];
 
-	return f->home_fd >= 0 && !r->requests && !f->length && f->next == q->argument &&
-	       f->early_until > (streams_has_path(r->streams) ? ev_now(event_loop) : 0) &&
-	       !may_be_part(q);
+	return !job_copy_is_at_home(r->mount.copy) && !r->requests && !f->length &&
+	       f->next == q->argument && q->len <= f->early_bytes && !may_be_part(q);
 }
 
 static void do_write(struct relayed_files *r, const struct relayed_request *q)
@@ -368,19 +410,34 @@ static void do_write(struct relayed_files *r, const struct relayed_request *q)
 	const struct fuse_write_in *in = q->body;
 	const struct fuse_write_out written = {.size = in->size};
 	struct file *f = &r->files[q->stream];
-	const struct request head = {.tid = q->tid,
-				     .call = LINK_CALL_WRITE,
-				     .stream = q->stream,
-				     .argument = place_write(r, f, in),
-				     .len = in->size};
+	struct request head = {
+		.tid = q->tid, .call = LINK_CALL_WRITE, .stream = q->stream, .len = in->size};
 
+	follow_own_end(r, f, in);
+	head.argument = place_write(r, in);
 	if (!may_go_early(r, &head) ||
 	    !streams_put_early(r->streams, q->stream, in + 1, in->size)) {
 		add_request(r, q, head, in + 1);
 		return;
 	}
 	note_written(f, head.argument, head.len);
+	f->early_bytes -= head.len;
 	(void)relayed_mount_reply(&r->mount, q->id, 0, &written, sizeof(written));
+}
+
+/* A linker reads its output back. */
+static void do_read(struct relayed_files *r, const struct relayed_request *q)
+{
+	const struct fuse_read_in *in = q->body;
+	const struct request head = {.call = CALL_READ,
+				     .argument =
+					     in->fh == OPENED_SHARED ? LINK_AT_OFFSET : in->offset,
+				     .second = in->size};
+
+	if (r->files[q->stream].home_fd < 0)
+		reply_error(r, q, -EIO);
+	else
+		add_request(r, q, head, NULL);
 }
 
 static void do_fsync(struct relayed_files *r, const struct relayed_request *q)
@@ -410,7 +467,7 @@ static void do_open(struct relayed_files *r, const struct relayed_request *q)
 		return;
 	}
 	if (r->is_inheriting || is_being_restored(r->mount.copy)) {
-		out.fh = OPENED_BY_FAMILY;
+		out.fh = OPENED_SHARED;
 		out.open_flags |= FOPEN_NONSEEKABLE;
 	}
 	if (!relayed_mount_reply(&r->mount, q->id, 0, &out, sizeof(out)))
@@ -418,7 +475,7 @@ static void do_open(struct relayed_files *r, const struct relayed_request *q)
 	f->opens++;
 	f->own_offsets += out.fh == OPENED_WITH_OFFSET;
 	if (out.fh == OPENED_WITH_OFFSET)
-		f->own_end = LINK_AT_END;
+		f->own_end = NO_END;
 }
 
 static void do_release(struct relayed_files *r, const struct relayed_request *q)
@@ -439,6 +496,7 @@ static bool handle(void *arg, const struct relayed_request *q)
 		[FUSE_GETATTR] = do_getattr, [FUSE_SETATTR] = do_setattr,
 		[FUSE_OPEN] = do_open,       [FUSE_WRITE] = do_write,
 		[FUSE_FSYNC] = do_fsync,     [FUSE_RELEASE] = do_release,
+		[FUSE_READ] = do_read,
 	};
 
 	if (q->opcode >= ARRAY_SIZE(operations) || !operations[q->opcode])
@@ -469,10 +527,8 @@ int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
 		return 0;
 	fd_close(r->files[stream].pipe);
 	r->files[stream].pipe = steal_fd(fd);
-	/* At home, nothing could keep the job's changes to other files behind an early write. */
-	if (!job_copy_is_at_home(r->mount.copy))
-		r->files[stream].home_fd = descriptor_spec_find_relayed(spec, stream);
-	(void)streams_put_early(r->streams, stream, NULL, 0);
+	r->files[stream].home_fd = descriptor_spec_find_relayed(spec, stream);
+	streams_begin_file(r->streams, stream);
 	result = r->mount.buffer ? 0 : relayed_mount_start(&r->mount);
 	r->is_inheriting = true;
 	if (result == 0)
@@ -507,7 +563,7 @@ void relayed_files_give_up_offsets(struct relayed_files *r, bool needs_home)
 {
 	r->needs_home = needs_home;
 	for (unsigned int i = 0; !needs_home && i < LINK_STREAM_END; i++)
-		if (r->files[i].own_offsets && r->files[i].own_end == LINK_AT_END)
+		if (r->files[i].own_offsets && r->files[i].own_end == NO_END)
 			return;
 	for (unsigned int i = 0; !r->has_one_offset && i < LINK_STREAM_END; i++)
 		if (r->files[i].own_offsets)
@@ -541,7 +597,8 @@ void relayed_files_end(struct relayed_files *r)
 		r->files[i].pipe = fd_close(r->files[i].pipe);
 }
 
-struct relayed_files *relayed_files_new(const struct job_copy *copy, struct streams *streams)
+struct relayed_files *relayed_files_new(const struct job_copy *copy, struct streams *streams,
+					struct carried *carried)
 {
 	struct relayed_files *r = calloc(1, sizeof(*r));
 
@@ -550,6 +607,7 @@ struct relayed_files *relayed_files_new(const struct job_copy *copy, struct stre
 	r->mount = (struct relayed_mount){
 		.copy = copy, .stdio = streams_stdio(streams), .handle = handle, .arg = r};
 	r->streams = streams;
+	r->carried = carried;
 	r->inspector = (struct inspector){.copy = copy, .arg = r};
 	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
 		r->files[i] = (struct file){.pipe = -1, .mode = 0600, .home_fd = -1};

@@ -5,9 +5,9 @@
  * The deputy repeats each write on the real open file, and never splits one. So offset and order
  * are those of a process at home, whatever number the descriptor has by then.
  *
- * A write returns when the deputy has made it. But away from home, those that follow within a tenth
- * of a second return *early*, and travel like the output of a pipe (output_barrier.h). If one of
- * those fails, the deputy says so and fails too.
+ * A write returns when the deputy has made it. But away from home, while the disk has much room,
+ * the next ones return *early*, and travel like the output of a pipe (output_barrier.h). If one of
+ * those fails, the stream ends, and the deputy says so and fails too.
  *
  * Away from home, the stat shim takes the file for a kept descriptor (doc/carried.md), so the job
  * sees the attributes of the real one.
@@ -22,11 +22,13 @@
 #ifndef MOSIX_JOB_GUEST_RELAYED_FILES_H
 #define MOSIX_JOB_GUEST_RELAYED_FILES_H
 
+#include "job/guest/carried/carried.h"
 #include "job/guest/streams.h"
 
 struct relayed_files;
 
-struct relayed_files *relayed_files_new(const struct job_copy *copy, struct streams *streams);
+struct relayed_files *relayed_files_new(const struct job_copy *copy, struct streams *streams,
+					struct carried *carried);
 /*
  * Replaces *@fd, the job's end of a pipe, if its stream needs a relayed file. Returns 0, or a
  * negative errno with @e set.

@@ -647,11 +647,14 @@ static bool has_other_output(const struct streams *s, unsigned int stream)
 
 bool streams_put_early(struct streams *s, unsigned int stream, const void *data, size_t len)
 {
-	if (len)
-		streams_take_tty(s);
-	if (len && (len > endpoint_space(s->ep, stream) || has_other_output(s, stream)))
-		return false;
-	return endpoint_put_write(s->ep, stream, data, len) == 0;
+	streams_take_tty(s);
+	return len <= endpoint_space(s->ep, stream) && !has_other_output(s, stream) &&
+	       endpoint_put_write(s->ep, stream, data, len) == 0;
+}
+
+void streams_begin_file(struct streams *s, unsigned int stream)
+{
+	endpoint_begin_writes(s->ep, stream);
 }
 
 int streams_ask_kill(struct streams *s, uint32_t pid, uint16_t sig)

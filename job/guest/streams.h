@@ -78,10 +78,11 @@ int streams_call(struct streams *s, enum link_call call, const uint64_t args[LIN
 /* The same for a relayed file, whose output comes by streams_put() and not through its pipe. */
 int streams_call_for_file(struct streams *s, enum link_call call,
 			  const uint64_t args[LINK_CALL_WORDS]);
+void streams_begin_file(struct streams *s, unsigned int stream);
 int streams_put(struct streams *s, unsigned int stream, const void *data, size_t len);
 /*
  * Sends a write that goes on where the last LINK_CALL_WRITE has ended, and needs no call. Returns
- * false without room, or if it would overtake other output. An empty write begins the file.
+ * false without room, or if it would overtake other output.
  */
 bool streams_put_early(struct streams *s, unsigned int stream, const void *data, size_t len);
 /* Passes their results on although the job is being frozen. False if another message is first. */

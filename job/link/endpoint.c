@@ -133,13 +133,19 @@ int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, siz
 	return r;
 }
 
-int endpoint_put_write(struct endpoint *ep, unsigned int stream, const void *data, size_t len)
+void endpoint_begin_writes(struct endpoint *ep, unsigned int stream)
 {
 	struct sender *o = sender_of(ep, stream);
-	const int r = len ? endpoint_put(ep, stream, data, len) : 0;
 
 	o->has_writes = true;
 	o->writes_end = o->base + o->queue.len;
+}
+
+int endpoint_put_write(struct endpoint *ep, unsigned int stream, const void *data, size_t len)
+{
+	const int r = endpoint_put(ep, stream, data, len);
+
+	endpoint_begin_writes(ep, stream);
 	return r;
 }
 

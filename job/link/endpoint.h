@@ -94,10 +94,12 @@ size_t endpoint_space(const struct endpoint *ep, unsigned int stream);
  * which discards the data. Output counts as one piece (job/link/pieces.h).
  */
 int endpoint_put(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
+/* From now on the stream serves a relayed file: the receiver collects what endpoint_put() queues.
+ */
+void endpoint_begin_writes(struct endpoint *ep, unsigned int stream);
 /*
- * The same for one write to a relayed file, which must fit into the window, and may be empty. The
- * receiver gets it whole, and ahead of the other streams. Short ones linger while earlier ones are
- * under way. From now on, endpoint_put() queues bytes for the receiver to collect.
+ * Queues one write to that file, which must fit into the window. The receiver gets it whole, and
+ * ahead of the other streams. Short ones linger while earlier ones are under way.
  */
 int endpoint_put_write(struct endpoint *ep, unsigned int stream, const void *data, size_t len);
 /* Lets nothing linger that has been put so far. */

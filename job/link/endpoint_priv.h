@@ -18,8 +18,8 @@ struct sender {
 	bool broken;
 	bool answer_due;     /* the reply to BROKEN must still be sent */
 	uint64_t consumed;   /* once broken: bytes that the receiver consumed */
-	bool has_writes;     /* endpoint_put_write() has been called, */
-	uint64_t writes_end; /* and has put the bytes before this offset */
+	bool has_writes;     /* see endpoint_begin_writes() */
+	uint64_t writes_end; /* the bytes before this offset are whole writes */
 };
 
 struct receiver {

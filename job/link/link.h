@@ -193,6 +193,8 @@ enum link_call {
 #define LINK_AT_END (UINT64_MAX - 1)     /* the same with O_APPEND */
 #define LINK_AT_OWN_END (UINT64_MAX - 2) /* the offset of the open file stays */
 #define LINK_WRITE_MAX (64u << 20)       /* bytes; a longer write arrives in parts */
+#define LINK_HAS_ROOM (INT64_C(1) << 62) /* in the result of a write; it allows … */
+#define LINK_EARLY_MAX (64u << 20)       /* … this many bytes without a call */
 
 /* Returns a bit of its own for each output pipe. */
 static inline uint64_t link_output_bit(unsigned int stream)

@@ -213,20 +213,46 @@ through_stdout() {
 }
 try "a job that writes its log as /dev/stdout is saved and moved" through_stdout
 
+reopened() {
+	gives $'HEADbody\nsame' <<-'SH'
+		mosix-run -n n2 job 'os.dup2(os.open("/dev/stdout", os.O_WRONLY), 1)
+		os.write(1, b"....body\n"); os.lseek(1, 0, os.SEEK_SET); os.write(1, b"HEAD")' >log 2>&1; cat log
+		echo 'int main(void) {}' >x.c; gcc x.c -o /dev/stdout >plain 2>&1
+		mosix-run -n n2 gcc x.c -o /dev/stdout >log 2>&1; cmp plain log && echo same
+	SH
+}
+try "a job can seek and read in /dev/stdout" reopened
+
+stopped() {
+	gives $'file\nfile' <<-'SH'
+		mosix-run -n n2 job 'say(kind()); stop("1"); say(kind())' >log 2>&1 &
+		stopped_trip() { kill -STOP $!; move n3; mosixctl checkpoint -q $! saved; kill -CONT $!; }
+		at 1 stopped_trip; wait $!; cat log
+	SH
+}
+try "it is moved and saved while mosix-run is stopped" stopped
+
 full_disk() {
 	lab sh n1 sh -c 'mkdir -p /mnt/small && mount -t tmpfs -o size=64k,mode=777 small /mnt/small'
 	on_exit 'lab sh n1 umount -l /mnt/small; lab sh n1 rmdir /mnt/small'
-	gives $'ENOSPC\nENOSPC\nNo space left\nfailed' <<-'SH'
-		fill='import errno
+	gives $'ENOSPC\nENOSPC' <<-'SH'
+		for node in n1 n2; do mosix-run -n $node job 'import errno
 		try:
-		    for _ in range(100):
+		    for _ in range(17):
 		        os.write(2, bytes(4096))
 		except OSError as e:
-		    say(errno.errorcode[e.errno])'
-		mosix-run -n n1 job "$fill" 2>/mnt/small/log
-		mosix-run -n n2 job "$fill" 2>>/mnt/small/log
-		{ mosix-run -n n2 job 'for _ in range(20): os.write(1, bytes(4096))' & wait $! && status=0 || status=$?; } >/mnt/small/log 2>said
-		grep -o 'No space left' said | head -1; [ $status = 0 ] || echo failed
+		    say(errno.errorcode[e.errno])' 2>/mnt/small/log; done
 	SH
 }
-try "the job itself learns that the disk is full, or mosix-run fails" full_disk
+try "the job itself learns that the disk is full" full_disk
+
+fills_at_once() {
+	lab sh n1 sh -c 'mkdir -p /mnt/sudden && mount -t tmpfs -o size=1G,mode=777 sudden /mnt/sudden'
+	on_exit 'lab sh n1 umount -l /mnt/sudden; lab sh n1 rmdir /mnt/sudden'
+	lab sh -u alice n1 sh -c 'cd /mnt/sudden; mosix-run -n n2 sh -c "echo first >&2; until [ -e go ]; do sleep 0.02; done
+		printf %9000s >&2" 2>log' </dev/null &
+	wait_for 20 lab sh n1 test -s /mnt/sudden/log
+	lab sh n1 sh -c 'mount -o remount,size=4k /mnt/sudden && : >/mnt/sudden/go'
+	assert_status 125 wait $!
+}
+try "if it fills all at once, mosix-run fails" fills_at_once

@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include <utlist.h>
 #include <linux/inet_diag.h>
@@ -379,6 +381,18 @@ static int obey_for_one(struct carrier *c, struct held *h, const struct lane_rec
 								  : -EPROTO;
 }
 
+/* The job may have opened its output again, to read it too. */
+static int forward_to_output(struct carrier *c, const struct lane_record *r)
+{
+	_cleanup_fd_ int readable = -1;
+	struct lane_forward f = {};
+
+	memcpy(&f, r->data, MIN(r->len, sizeof(f)));
+	if (f.number == SYS_pread64)
+		readable = fd_reopen(r->value, O_RDONLY);
+	return kept_call_make(c->lane, readable < 0 ? r->value : readable, r, &c->payload);
+}
+
 static int obey(struct carrier *c, const struct lane_record *r)
 {
 	if (r->kind == LANE_PAYLOAD)
@@ -388,7 +402,7 @@ static int obey(struct carrier *c, const struct lane_record *r)
 	if (r->kind == LANE_CONNECT || r->kind == LANE_BIND)
 		return answer_with_socket(c, r->id, make_call(c, r));
 	if (r->kind == LANE_FORWARD && !r->id)
-		return kept_call_make(c->lane, r->value, r, &c->payload);
+		return forward_to_output(c, r);
 	if (r->kind == LANE_ACCEPT)
 		return answer_with_socket(c, r->id, accept_client(find(c, (uint32_t)r->value)));
 	if (r->kind == LANE_RESUME) {

@@ -18,14 +18,15 @@ struct job_control {
 	struct job_control_parts parts;
 
 	int64_t stop_deadline_ms; /* to stop ourselves without LINK_STOPPED; 0 = none */
-	uint64_t stop_message;    /* the number of the control message with that SIGTSTP */
-	int64_t own_stop_ms;      /* until then, LINK_STOPPED answers a SIGTSTP that we have got */
-	int64_t stale_stop_ms;    /* until then, LINK_STOPPED belongs to a stop that is over */
-	int forwarded_stop;       /* SIGTTIN or SIGTTOU, if the job has got it from us */
-	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
-	bool awaits_cont;         /* a SIGCONT is pending, unless a stop signal has discarded it */
-	bool cont_under_way;      /* a report that arrives meanwhile is older than our SIGCONT */
-	bool cont_again;          /* repeat LINK_CONT once the job has all keys: ^Z may be one */
+	uint64_t stop_message; /* the number of the control message with that SIGTSTP, unless it was
+				  typed */
+	int64_t own_stop_ms;   /* until then, LINK_STOPPED answers a SIGTSTP that we have got */
+	int64_t stale_stop_ms; /* until then, LINK_STOPPED belongs to a stop that is over */
+	int forwarded_stop;    /* SIGTTIN or SIGTTOU, if the job has got it from us */
+	bool stopped_self;     /* the next SIGCONT ends a stop that we caused ourselves */
+	bool awaits_cont;      /* a SIGCONT is pending, unless a stop signal has discarded it */
+	bool cont_under_way;   /* a report that arrives meanwhile is older than our SIGCONT */
+	bool cont_again;       /* repeat LINK_CONT once the job has all keys: ^Z may be one */
 	bool is_killed;
 };
 
@@ -107,7 +108,7 @@ void job_control_note_kill(struct job_control *j)
 	j->is_killed = true;
 }
 
-void job_control_note_signal(struct job_control *j, int sig, bool is_ignored)
+void job_control_note_signal(struct job_control *j, int sig, bool is_ignored, bool is_typed)
 {
 	const bool is_stop = sig == SIGTSTP || is_terminal_stop(sig);
 
@@ -120,7 +121,7 @@ void job_control_note_signal(struct job_control *j, int sig, bool is_ignored)
 		return;
 	j->stop_deadline_ms =
 		clock_ms() + (connection_is_lost(j->parts.connection) ? 1 : STOP_WAIT_MS);
-	j->stop_message = endpoint_control_put_total(j->parts.ep) + 1;
+	j->stop_message = is_typed ? UINT64_MAX : endpoint_control_put_total(j->parts.ep) + 1;
 	j->own_stop_ms = clock_ms() + OWN_STOP_MS;
 }
 
@@ -167,16 +168,6 @@ void job_control_on_continued(struct job_control *j)
 	continue_job(j);
 }
 
-/* A typed SIGTSTP may have gone as a key. */
-static bool has_reached_job(const struct job_control *j)
-{
-	const struct endpoint *ep = j->parts.ep;
-
-	return !connection_is_lost(j->parts.connection) && endpoint_is_flushed(ep, LINK_TTY_IN) &&
-	       (endpoint_control_is_finished(ep) ||
-		endpoint_control_done_total(ep) >= j->stop_message);
-}
-
 bool job_control_run_due(struct job_control *j)
 {
 	bool any = false;
@@ -189,8 +180,8 @@ bool job_control_run_due(struct job_control *j)
 	if (!j->stop_deadline_ms || clock_ms() < j->stop_deadline_ms)
 		return any;
 	j->stop_deadline_ms = 0;
-	/* The job has the signal, and may handle it. */
-	if (has_reached_job(j))
+	/* The job has the signal, and may handle it. But ^Z must free the shell of a frozen job. */
+	if (endpoint_control_done_total(j->parts.ep) >= j->stop_message)
 		return any;
 	job_control_stop(j, SIGTSTP, false);
 	j->stale_stop_ms = clock_ms() + STALE_STOP_MS;

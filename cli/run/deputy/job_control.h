@@ -29,7 +29,7 @@ void job_control_free(struct job_control *j);
  * Call it before a signal goes to the job. After a SIGTSTP that the caller has not ignored, the
  * deputy will stop soon, even without the job's report.
  */
-void job_control_note_signal(struct job_control *j, int sig, bool is_ignored);
+void job_control_note_signal(struct job_control *j, int sig, bool is_ignored, bool is_typed);
 /* Handles LINK_STOPPED. Returns when the deputy runs again. */
 void job_control_on_stopped(struct job_control *j, int sig);
 /* Handles a SIGCONT. */

@@ -178,7 +178,8 @@ static void note_error(struct outputs *o, unsigned int stream, int r)
 	/* A terminal gives EIO after a hang-up. */
 	if (r != -EPIPE && (r != -EIO || o->to[stream]->seekable) && stream != LINK_TTY_OUT) {
 		voice_say(o->voice, "cannot write to %s: %s", name, strerror(-r));
-		o->error = stream == LINK_ERR ? o->error : r;
+		o->error =
+			stream == LINK_ERR && !relayed_output_has_gone_early(stream) ? o->error : r;
 	}
 }
 

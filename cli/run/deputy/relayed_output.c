@@ -5,7 +5,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -13,11 +15,14 @@
 #include "common/fd.h"
 #include "job/link/fifo.h"
 
+#define ROOM_BYTES (4 * LINK_EARLY_MAX)
+
 static struct output {
 	bool appended;   /* the job has got it with O_APPEND */
 	bool has_sought; /* and has then moved the offset, */
 	bool is_cleared; /* and cleared that flag, as xz does to leave holes */
-	uint64_t next;   /* an offset, or one of LINK_AT_* */
+	bool has_gone_early;
+	uint64_t next; /* an offset, or one of LINK_AT_* */
 	struct fifo collected;
 } outputs[LINK_STREAM_END];
 
@@ -103,6 +108,31 @@ void relayed_output_end(unsigned int stream, int fd)
 	clear_append(&outputs[stream], fd, false);
 }
 
+bool relayed_output_has_gone_early(unsigned int stream)
+{
+	return outputs[stream].has_gone_early;
+}
+
+/* The job must learn of a failure from the very write, if we can see it coming. */
+static bool has_room(int fd)
+{
+	struct rlimit limit;
+	struct statvfs fs;
+
+	return getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY &&
+	       fstatvfs(fd, &fs) == 0 && fs.f_bavail * fs.f_frsize >= ROOM_BYTES;
+}
+
+static int64_t make_write(unsigned int stream, int fd, uint64_t at)
+{
+	const ssize_t n = write_collected(stream, fd, at);
+
+	if (n < 0 || !has_room(fd))
+		return n;
+	outputs[stream].has_gone_early = true;
+	return n | LINK_HAS_ROOM;
+}
+
 static int64_t find_size_and_mode(int fd)
 {
 	struct stat st;
@@ -121,7 +151,7 @@ int64_t relayed_output_call(unsigned int stream, int fd, enum link_call call,
 	if (fd < 0)
 		return -EBADF;
 	if (call == LINK_CALL_WRITE)
-		return write_collected(stream, fd, args[1]);
+		return make_write(stream, fd, args[1]);
 	if (call == LINK_CALL_SEEK) {
 		outputs[stream].has_sought |= args[1] || args[2] != SEEK_CUR;
 		r = lseek(fd, (off_t)args[1], (int)args[2]);

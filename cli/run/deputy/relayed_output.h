@@ -11,6 +11,8 @@
 void relayed_output_begin(unsigned int stream, int fd);
 /* A writer that was killed may have left the first part of a long write. */
 void relayed_output_end(unsigned int stream, int fd);
+/* True if the guest has been allowed to answer writes early. */
+bool relayed_output_has_gone_early(unsigned int stream);
 
 /* These return the number of bytes, or a negative errno. */
 

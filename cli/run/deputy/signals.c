@@ -227,7 +227,7 @@ static void on_signal(struct signals *s, const struct signalfd_siginfo *info)
 	}
 	group = is_kill ? info->ssi_int == DEPUTY_KILL_GROUP
 			: group_witness_saw(&s->witness, sig) || typed;
-	job_control_note_signal(s->parts.job_control, sig, ignored);
+	job_control_note_signal(s->parts.job_control, sig, ignored, typed);
 	if (group && is_end_of_outer_job(info) && connection_terminate_all(s->parts.connection))
 		s->forwarded |= signal_bit(sig);
 	else if (!typed || !terminal_send_as_key(s->parts.terminal, sig))

@@ -302,6 +302,7 @@ void carried_flush(struct carried *c)
 void carried_ask(struct carried *c, struct lane_record request, carried_result_fn *done, void *arg)
 {
 	struct request *r = malloc(sizeof(*r));
+	bool is_fenced;
 
 	if (!r) {
 		fail(c, "its node has no memory for its sockets");
@@ -309,7 +310,11 @@ void carried_ask(struct carried *c, struct lane_record request, carried_result_f
 	}
 	*r = (struct request){.id = request.id, .done = done, .arg = arg};
 	DL_APPEND(c->requests, r);
+	/* A look at an output file changes nothing, so it needs no fence. */
+	is_fenced = request.kind == LANE_FORWARD && !request.id && carried_is_fenced(c);
 	lane_send(c->lane, request);
+	if (is_fenced)
+		c->fences.lane_mark = lane_mark(c->lane);
 }
 
 void carried_send_payload(struct carried *c, const void *data, size_t len)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Translates the held calls that the deputy of an automatic child makes for it: those of
- * mosix-far.so, and those on a pipe that stands for a file. They need none of the job's memory.
- *
- * An ordinary job has such pipes for its lent files (job/guest/lent_files.h). Its deputy seeks,
- * syncs and truncates. For a lock, or a write that only a file takes, the job comes home.
+ * Translates the held calls that the deputy makes for its job: seeks, syncs and truncations of a
+ * relayed file (job/guest/relayed_files.h) or of a child's shared input, and the calls of
+ * mosix-far.so. They need none of the job's memory. For a lock, or a write at an offset, an
+ * ordinary job comes home.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_DEPUTY_CALLS_H
 #define MOSIX_JOB_GUEST_TETHER_DEPUTY_CALLS_H
