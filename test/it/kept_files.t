@@ -301,7 +301,7 @@ try "a checkpoint holds mosix-init and mosix-far.so whatever its limit; the user
 full_disk() {
 	local before
 	new_directory
-	as_root mount --mkdir -t tmpfs -o size=8M tmpfs small
+	as_root mount --mkdir -t tmpfs -o size=12M tmpfs small
 	trap 'as_root umount -l small' EXIT
 	start 'cd small; mkdir dir; echo 1 >count; head -c 2M /dev/urandom >dir/big; exec 3<>count 4<dir/big' \
 		'echo 2 >&3; rm -r dir'
