@@ -60,8 +60,8 @@ static int explain_refusal(const char *name, pid_t inner, const char *verb, int 
 	const char *why = strerror(-r);
 
 	if (r == -EBUSY)
-		why = "the file is also open elsewhere, perhaps in a program that waits for the "
-		      "lock";
+		why = "the file is mapped or also open elsewhere, perhaps in a program that waits "
+		      "for the lock";
 	else if (r == -EMEDIUMTYPE)
 		why = "the file is also open elsewhere, and the server has opened it in another "
 		      "way";

@@ -55,6 +55,8 @@ move_about() {
 		nap "0.$((RANDOM % 4))$((RANDOM % 10))$((RANDOM % 10))"
 		from=$(job_field "$1" node) || break
 		to=$(((from + RANDOM % 2) % 3 + 1))
+		# LMDB maps the file that it locks, so it stays at home once it has come back (mosix-consistency(7)).
+		[ "$1" != moved-lmdb ] || to=$((count == moves - 1 ? 1 : from == 2 ? 3 : 2))
 		if answer=$(lab sh n1 mosixctl migrate "$id" "n$to" 2>&1) && grep -q '^moved ' <<<"$answer"; then
 			count=$((count + 1)) refusals=0
 			echo "${answer//$'\n'/ }" >>"$test_tmp/$1.moved"
