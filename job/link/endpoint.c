@@ -704,6 +704,8 @@ static bool next_from_sender(struct endpoint *ep, uint8_t stream, struct link_fr
 		ret->arg = LINK_DATA_UNFINISHED;
 	else if (o->has_writes && o->sent > o->writes_end)
 		ret->arg = LINK_DATA_COLLECTED;
+	else
+		o->whole_sent = o->sent;
 	return true;
 }
 
@@ -712,9 +714,9 @@ static bool lingers(const struct endpoint *ep, uint8_t stream)
 {
 	const struct sender *o = &ep->streams[stream].out;
 
-	return o->base < o->sent && o->mark <= o->sent && o->sent < o->writes_end &&
-	       o->writes_end == o->base + o->queue.len && o->writes_end - o->sent < LINK_DATA_MAX &&
-	       !has_news(ep, stream);
+	return o->base < o->sent && o->sent == o->whole_sent && o->mark <= o->sent &&
+	       o->sent < o->writes_end && o->writes_end == o->base + o->queue.len &&
+	       o->writes_end - o->sent < LINK_DATA_MAX && !has_news(ep, stream);
 }
 
 static bool next_writes(struct endpoint *ep, struct link_frame *ret)

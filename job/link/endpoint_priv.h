@@ -20,6 +20,7 @@ struct sender {
 	uint64_t consumed;   /* once broken: bytes that the receiver consumed */
 	bool has_writes;     /* see endpoint_begin_writes() */
 	uint64_t writes_end; /* the bytes before this offset are whole writes */
+	uint64_t whole_sent; /* the receiver acknowledges this offset without further frames */
 };
 
 struct receiver {

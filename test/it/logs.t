@@ -204,6 +204,15 @@ in_turns() {
 }
 try "a pipe does not overtake a burst of lines" in_turns
 
+burst() {
+	gives 20000 <<-'SH'
+		mosix-run -n n2 job 'for _ in range(50): os.write(1, bytes(400))
+		time.sleep(1000)' >log 2>&1 &
+		for _ in $(seq 1000); do [ "$(wc -c <log)" -lt 20000 ] || break; sleep 0.02; done; wc -c <log; kill $!
+	SH
+}
+try "a burst arrives although the job does nothing more" burst
+
 through_stdout() {
 	gives 'in order' <<-'SH'
 		mosix-run -n n2 job 'own = os.open("/dev/stdout", os.O_WRONLY | os.O_TRUNC)
