@@ -117,6 +117,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Counts its CPUs
 :  It gets the same answer on every node (DIFFERENT CPUS). On a node with other CPUs, _/proc/stat_ stands still, and
    _/sys_ shows no caches. *sched_getcpu*(3), *nproc --all* and _/proc/self/status_ may show that node's CPUs.
+   A file that the job keeps open below _/sys/devices/system/cpu_ can then prevent a move or a restore.
 |  Holds a deleted file
 :  It gets a copy, with another inode number and the job's user as owner.
 |  Holds an ended TCP connection, or a unix socket whose name was removed
@@ -186,7 +187,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
 :  It comes home for that. If it has *--lock*, or you move it away again, no data passes between it and home's processes.
-   A static program may have to repeat that open after EINTR.
+   A job stays away for a pipe in its own _/dev/shm_.
 |  Uses System V IPC or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs, and X11 windows may show wrong pixels.
    You are warned only of some clashes. Use *-h*, and *--home-shm* for named semaphores.
@@ -249,7 +250,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  Away, *connect*(2), *sendto*(2), *sendmsg*(2) and *fallocate*(2) can fail with EINTR although they would not have
    waited. That is rare. At home, so can *kill*(2) for a process outside the job. Use *--no-tether*.
 |  Has such a handler, and is linked statically or without glibc
-:  Away, *kill*(2), *flock*(2), *mmap*(2), *stat*(2), other calls on sockets, and calls on an output file can fail so too.
+:  Away, *kill*(2), *open*(2), *flock*(2), *mmap*(2), *stat*(2), other calls on sockets, and calls on an output file can fail so too.
    With glibc 2.40 or older, so can *fsync*(2) and *pwrite*(2) on an output file, once the program has had threads.
 |  Opens _/dev/tty_ under script, tmux or expect
 :  After a move or restore, only the first process on that terminal can. The others lose job control.

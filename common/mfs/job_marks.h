@@ -25,7 +25,6 @@ enum job_mark {
 	JOB_MARK_HOME_LOST,    /* of HOME.0, for all jobs of that home: their grace is over */
 	JOB_MARK_CHANGES,      /* the other socket of job/guest/output_barrier.h */
 	JOB_MARK_OUTPUT_FILES, /* the inode numbers of the files that its deputy writes for it */
-	JOB_MARK_NO_PIPES,     /* its tether lets each open() pass, until mosix-mfs clears this */
 	JOB_MARKS,
 };
 

@@ -108,6 +108,17 @@ own_pipe() {
 }
 try "any other job comes home for that, also if it has made the pipe" own_pipe
 
+several_openers() {
+	assert_eq "$(script <<-'SH' | sort | xargs
+		mkfifo meeting; exec 7<>meeting
+		$job -n n2 sh -c 'echo 1 1<>meeting & echo 2 1<>meeting; wait' 7>&-
+		echo 3 | $job -n n2 dd of=meeting oflag=nonblock status=none 7>&-
+		timeout 20 head -n 3 <&7
+	SH
+	)" '1 2 3'
+}
+try "nothing is lost if several of its processes open it at once, or with O_TRUNC" several_openers
+
 system_v() {
 	assert_match "$(script <<-'SH'
 		$job -n n2 perl -e 'semget(0, 1, 0600) // die'

@@ -258,7 +258,7 @@ try "the kernel's files show a child the CPUs of home, from its start or its mov
 counts_on_tour() {
 	family <<-SH | xargs
 		$(counter)
-		mosix-run -J tour $1 bash -c 'for i in start ${*:2}; do until rm \$i 2>/dev/null; do sleep 0.02; done; count; touch seen; done' &
+		mosix-run -J tour $1 bash -c 'for i in start ${*:2}; do until rm \$i 2>/dev/null; do sleep 0.02; done; unshare -rpf count; touch seen; done' &
 		for node in start ${*:2}; do
 			[ \$node = start ] || mosixctl migrate \$! \$node >/dev/null
 			touch \$node

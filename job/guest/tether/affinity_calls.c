@@ -39,6 +39,22 @@ static pid_t find_target(const struct job_copy *c, const struct held_call *call)
 	return tasks_each_thread(c->cgroup, match_thread, &s);
 }
 
+static int is_caller(void *call, pid_t pid, pid_t tid)
+{
+	return tid == ((const struct held_call *)call)->tid;
+}
+
+/* A sandbox in the job may have its own PID namespace. */
+static int open_memory(const struct job_copy *c, const struct held_call *call)
+{
+	const ino_t own = tasks_namespace(call->tid, "pid");
+
+	if (own != tasks_namespace(c->init, "pid") &&
+	    tasks_each_thread(c->cgroup, is_caller, (void *)call) <= 0)
+		return -1;
+	return held_call_open_memory(call, own);
+}
+
 /* @set is a part of @from. If @to has fewer CPUs, they count round. */
 static struct cpu_mask translate(const struct cpu_mask *set, const struct cpu_mask *from,
 				 const struct cpu_mask *to)
@@ -77,7 +93,7 @@ static bool get_set(const struct job_copy *c, const struct request *q, int *ret)
 	if (*ret != 0)
 		return true;
 	set = translate(&set, &q->here, &q->seen);
-	memory = held_call_open_memory(q->call, tasks_namespace(c->init, "pid"));
+	memory = open_memory(c, q->call);
 	if (memory < 0)
 		return false;
 	*ret = fd_pwrite_full(memory, &set, size, q->call->args[2]) < 0 ? -EFAULT : (int)size;

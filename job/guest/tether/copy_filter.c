@@ -37,8 +37,6 @@ const struct sock_fprog *copy_filter_make(struct copy_filter *f, struct job_copy
 		job_mark_set(copy->job, JOB_MARK_HELD_MAPS, NULL);
 	if (!job_copy_is_at_home(copy) && !copy->spec->user_placed)
 		job_mark_set(copy->job, JOB_MARK_OWN_PIPES, NULL);
-	if (!job_copy_is_at_home(copy) && !copy->spec->automatic && !copy->spec->lock)
-		job_mark_set(copy->job, JOB_MARK_NO_PIPES, NULL);
 	if (stat_view_is_translated(&copy->view))
 		job_mark_set(copy->job, JOB_MARK_HOME_NUMBERS, NULL);
 	return &f->whole;

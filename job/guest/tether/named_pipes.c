@@ -9,7 +9,6 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/files/mount_point.h"
-#include "common/mfs/job_marks.h"
 #include "common/system/proc.h"
 
 #define NAME_SHOWN 120 /* bytes */
@@ -57,10 +56,4 @@ void named_pipes_find_waiter(const char *cgroup, struct pipe_waiter *w)
 		return;
 	w->tid = 0;
 	(void)tasks_each_thread(cgroup, check_thread, w);
-}
-
-bool named_pipes_pass(uint64_t job, const struct held_call *call)
-{
-	return (call->number == SYS_open || call->number == SYS_openat) &&
-	       job_mark_is_set(job, JOB_MARK_NO_PIPES);
 }

@@ -3,9 +3,6 @@
  * Finds a thread that waits for the other end of a named pipe. Away from home, the kernel joins
  * only the ends on this node, so a partner at home would never come. Holding every open() would
  * cost too much, so the guest's samples look for such a thread instead.
- *
- * The tether does hold an open() that would not wait. That needs the judge only once mosix-mfs has
- * met a named pipe (mfsfuse/client/ops/named_pipes.h).
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_NAMED_PIPES_H
 #define MOSIX_JOB_GUEST_TETHER_NAMED_PIPES_H
@@ -22,7 +19,5 @@ struct pipe_waiter {
 
 /* Call it in an inspector. It keeps to the thread in @w for as long as that waits. */
 void named_pipes_find_waiter(const char *cgroup, struct pipe_waiter *w);
-/* True for a held open() that may go on at once. */
-bool named_pipes_pass(uint64_t job, const struct held_call *call);
 
 #endif

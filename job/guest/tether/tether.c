@@ -31,7 +31,6 @@
 #include "job/guest/tether/errand.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
-#include "job/guest/tether/named_pipes.h"
 #include "job/guest/tether/pulls.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
@@ -715,8 +714,7 @@ static void sort_call(struct tether *t, struct call *c)
 		limit_datagrams(t, c);
 	else if (c->what.number == SYS_read)
 		judge_read(t, c);
-	else if (c->what.number == SYS_mmap ? mapping_is_harmless(t->copy, &c->what)
-					    : named_pipes_pass(t->copy->job, &c->what))
+	else if (c->what.number == SYS_mmap && mapping_is_harmless(t->copy, &c->what))
 		let_go_on(t, c);
 	else if (deputy_call_needs_file(c->what.number) && descriptor_spec_has_lent(t->copy->spec))
 		judge_file_call(t, c);

@@ -91,10 +91,10 @@ void done_entry(struct call *c, struct result *r)
 		return;
 	}
 	assert(i);
-	r->err = S_ISFIFO(a.mode) ? named_pipe_note(c, a.ino) : 0;
-	if (r->err || !c->req) {
+	if (S_ISFIFO(a.mode))
+		named_pipe_note(c, a.ino);
+	if (!c->req) {
 		inode_forget(i->id, 1);
-		done_err(c, r);
 		return;
 	}
 	if (!S_ISDIR(a.mode))

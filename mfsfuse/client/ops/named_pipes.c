@@ -2,12 +2,10 @@
 /* Reads from /proc in which system call the caller of a lookup waits; see named_pipes.h. */
 #include "mfsfuse/client/ops/named_pipes.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/syscall.h>
 
-#include "common/mfs/job_marks.h"
 #include "common/system/held_call.h"
 #include "mfsfuse/client/base/callers.h"
 #include "mfsfuse/client/inodes/lock_notices.h"
@@ -25,7 +23,7 @@ static bool opens_without_waiting(pid_t tid)
 	return flags & (O_RDWR | O_NONBLOCK) && !(flags & (O_DIRECTORY | O_EXCL | O_PATH));
 }
 
-int named_pipe_note(const struct call *c, uint64_t inode_number)
+void named_pipe_note(const struct call *c, uint64_t inode_number)
 {
 	/* Scripts make a pipe for their own processes, to hold tokens. A collision only warns. */
 	static _Atomic uint64_t makers[MAKERS];
@@ -35,14 +33,8 @@ int named_pipe_note(const struct call *c, uint64_t inode_number)
 	if (job && c->h.op == MFS_OP_MKNOD)
 		*maker = job;
 	/* The jobserver of make is empty here, which is right: the job has a token without it. */
-	if (!job || strstr(c->name, "GMfifo") == c->name || !opens_without_waiting(c->pid) ||
-	    request_is_from_criu(c->req))
-		return 0;
-	if (job_mark_is_set(job, JOB_MARK_NO_PIPES)) {
-		job_mark_clear(job, JOB_MARK_NO_PIPES);
-		return EINTR;
-	}
-	if (*maker != job)
+	if (!job || *maker == job || strstr(c->name, "GMfifo") == c->name)
+		return;
+	if (opens_without_waiting(c->pid) && !request_is_from_criu(c->req))
 		lock_notices_named_pipe(job, c->name);
-	return 0;
 }
