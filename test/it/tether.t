@@ -110,7 +110,7 @@ try "any other job comes home for that, also if it has made the pipe" own_pipe
 
 several_openers() {
 	assert_eq "$(script <<-'SH' | sort | xargs
-		mkfifo meeting; exec 7<>meeting
+		$alice mkfifo meeting; exec 7<>meeting
 		$job -n n2 sh -c 'echo 1 1<>meeting & echo 2 1<>meeting; wait' 7>&-
 		echo 3 | $job -n n2 dd of=meeting oflag=nonblock status=none 7>&-
 		timeout 20 head -n 3 <&7
