@@ -352,7 +352,7 @@ file has these limits:
   *mosix-run* says so, and does not exit with 0.
 - The job comes home to lock the file, or to use *pwrite*(2) or *fallocate*(2). On a duplicate of the descriptor, these
   calls and *lseek*(2) fail instead. *mmap*(2) fails, and so does *copy_file_range*(2), as between two disks.
-- A long write may wait for *mosix-run*. If you stop that just then, the job cannot move until you continue it.
+- Some writes wait for *mosix-run*. If you stop *mosix-run* during one, the job cannot move until you continue it.
 
 The job does not move while it holds a POSIX lock on such a file. Nor does it move while it has opened _/dev/stdout_ and would
 write there before the file's end.

@@ -187,7 +187,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
 :  It comes home for that. If it has *--lock*, or you move it away again, no data passes between it and home's processes.
-   A job stays away for a pipe in its own _/dev/shm_.
+   It does not come for a pipe in its own _/dev/shm_.
 |  Uses System V IPC or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs, and X11 windows may show wrong pixels.
    You are warned only of some clashes. Use *-h*, and *--home-shm* for named semaphores.
