@@ -18,15 +18,14 @@ struct job_control {
 	struct job_control_parts parts;
 
 	int64_t stop_deadline_ms; /* to stop ourselves without LINK_STOPPED; 0 = none */
-	uint64_t stop_message; /* the number of the control message with that SIGTSTP, unless it was
-				  typed */
-	int64_t own_stop_ms;   /* until then, LINK_STOPPED answers a SIGTSTP that we have got */
-	int64_t stale_stop_ms; /* until then, LINK_STOPPED belongs to a stop that is over */
-	int forwarded_stop;    /* SIGTTIN or SIGTTOU, if the job has got it from us */
-	bool stopped_self;     /* the next SIGCONT ends a stop that we caused ourselves */
-	bool awaits_cont;      /* a SIGCONT is pending, unless a stop signal has discarded it */
-	bool cont_under_way;   /* a report that arrives meanwhile is older than our SIGCONT */
-	bool cont_again;       /* repeat LINK_CONT once the job has all keys: ^Z may be one */
+	uint64_t stop_message;    /* the number of the message with that SIGTSTP, unless typed */
+	int64_t own_stop_ms;      /* until then, LINK_STOPPED answers a SIGTSTP that we have got */
+	int64_t stale_stop_ms;    /* until then, LINK_STOPPED belongs to a stop that is over */
+	int forwarded_stop;       /* SIGTTIN or SIGTTOU, if the job has got it from us */
+	bool stopped_self;        /* the next SIGCONT ends a stop that we caused ourselves */
+	bool awaits_cont;         /* a SIGCONT is pending, unless a stop signal has discarded it */
+	bool cont_under_way;      /* a report that arrives meanwhile is older than our SIGCONT */
+	bool cont_again;          /* repeat LINK_CONT once the job has all keys: ^Z may be one */
 	bool is_killed;
 };
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Translates sets of CPUs between the job's view and this node, in the judge; see affinity_calls.h.
- */
+/* Translates sets of CPUs for the job, in the judge; see affinity_calls.h. */
 #include "job/guest/tether/affinity_calls.h"
 
 #include <errno.h>
@@ -77,7 +76,7 @@ static struct cpu_mask translate(const struct cpu_mask *set, const struct cpu_ma
 struct request {
 	const struct held_call *call;
 	pid_t target;
-	size_t room, size; /* of the caller's set, and of that of the kernel that it sees */
+	size_t room, size;          /* of the caller's set, and of the kernel's as it sees it */
 	struct cpu_mask seen, here; /* all that the job may use */
 };
 
