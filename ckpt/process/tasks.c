@@ -122,6 +122,14 @@ int tasks_copy_fd(pid_t pid, int number)
 	return fd < 0 ? -errno : fd;
 }
 
+int tasks_copy_thread_fd(pid_t tid, int number)
+{
+	_cleanup_free_ char *status = NULL;
+	const int r = proc_read(tid, "status", &status);
+
+	return r < 0 ? r : tasks_copy_fd((pid_t)number_after(status, "\nTgid:", 10), number);
+}
+
 bool tasks_is_socket(int fds, const char *name)
 {
 	char link[16];

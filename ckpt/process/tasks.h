@@ -45,6 +45,8 @@ int tasks_user(pid_t pid, struct file_user *ret, gid_t **ret_groups);
 int tasks_become_user_of(pid_t pid);
 /* Returns a copy of descriptor @number of a process, or a negative errno. */
 int tasks_copy_fd(pid_t pid, int number);
+/* The same for the process of thread @tid. */
+int tasks_copy_thread_fd(pid_t tid, int number);
 /* Returns the inode of a process's namespace ("pid", "mnt", …); 0 if the process has exited. */
 ino_t tasks_namespace(pid_t pid, const char *name);
 /* True if the process has no seccomp filter. */

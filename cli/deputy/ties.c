@@ -23,7 +23,6 @@
 #include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/proc.h"
-#include "common/word_list.h"
 
 #define REDIRECT "; close or redirect that descriptor"
 

@@ -19,7 +19,7 @@ unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd);
 bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream);
 /* True if the job gets a relayed file for it (job/guest/relayed_files.h), or else a lent one. */
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream);
-/* Returns the deputy's descriptor of that file; or -1, also if the deputy is of release 0.9. */
+/* Returns the deputy's descriptor of that file, or -1. A checkpoint of 0.9 lacks this fact. */
 int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream);
 /* Returns the descriptor whose file the job has at home for @stream (job/guest/lent_files.h). */
 const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream);

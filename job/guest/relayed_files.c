@@ -358,8 +358,8 @@ static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
 	const struct fuse_setattr_in *in = q->body;
 	struct request head = {.call = LINK_CALL_TOUCH, .second = UTIME_OMIT};
 
-	r->files[q->stream].own_end =
-		in->valid & FATTR_SIZE ? in->size : r->files[q->stream].own_end;
+	if (in->valid & FATTR_SIZE)
+		r->files[q->stream].own_end = in->size;
 	if (in->valid & FATTR_SIZE)
 		head = (struct request){.call = LINK_CALL_TRUNCATE, .argument = in->size};
 	else if (in->valid & (FATTR_UID | FATTR_GID))

@@ -24,7 +24,7 @@ static uint64_t read_status(pid_t tid, const char *label, int base)
 
 int socket_request_copy_fd(const struct held_call *call)
 {
-	return tasks_copy_fd((pid_t)read_status(call->tid, "\nTgid:", 10), (int)call->args[0]);
+	return tasks_copy_thread_fd(call->tid, (int)call->args[0]);
 }
 
 bool socket_request_begin(struct socket_request *ret, const struct held_call *call)

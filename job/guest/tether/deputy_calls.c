@@ -10,7 +10,6 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/number.h"
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/watcher/likeness.h"
@@ -61,15 +60,15 @@ static uint64_t find_written(const struct stdio *stdio, pid_t tid, uint64_t fds)
 	return streams;
 }
 
-/* True if the job has opened a relayed file anew. lseek() would wait for another thread's write. */
+/*
+ * True if the job has opened a relayed file anew. We do not try lseek(), because that would wait
+ * for another thread's write, which in turn waits for us.
+ */
 static bool has_own_offset(const struct held_call *call)
 {
-	_cleanup_free_ char *status = NULL;
-	_cleanup_fd_ int fd = -1;
+	_cleanup_fd_ int fd = tasks_copy_thread_fd(call->tid, (int)call->args[0]);
 	char none;
 
-	if (proc_read(call->tid, "status", &status) == 0)
-		fd = tasks_copy_fd((pid_t)number_after(status, "\nTgid:", 10), (int)call->args[0]);
 	return fd >= 0 && (pread(fd, &none, 0, 0) == 0 || errno != ESPIPE);
 }
 

@@ -119,12 +119,8 @@ static bool has_lock_within(int fd, off_t start, off_t len)
  */
 static bool is_guarded_by_locks(const struct held_call *call)
 {
-	_cleanup_free_ char *status = NULL;
-	_cleanup_fd_ int copy = -1;
+	_cleanup_fd_ int copy = tasks_copy_thread_fd(call->tid, (int)call->args[4]);
 
-	if (proc_read(call->tid, "status", &status) < 0)
-		return false;
-	copy = tasks_copy_fd((pid_t)number_after(status, "\nTgid:", 10), (int)call->args[4]);
 	return copy >= 0 && (has_lock_within(copy, DATABASE_LOCKS_START, DATABASE_LOCK_BYTES) ||
 			     has_lock_within(copy, INDEX_LOCKS_START, INDEX_LOCK_BYTES));
 }
