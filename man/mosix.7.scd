@@ -117,7 +117,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Counts its CPUs
 :  It gets the same answer on every node (DIFFERENT CPUS). On a node with other CPUs, _/proc/stat_ stands still, and
    _/sys_ shows no caches. *sched_getcpu*(3), *nproc --all* and _/proc/self/status_ may show that node's CPUs.
-   A file that the job keeps open below _/sys/devices/system/cpu_ can then prevent a move or a restore.
+   While the job has a file open below _/sys/devices/system/cpu_ there, it is neither saved nor parked, and a move may fail.
 |  Holds a deleted file
 :  It gets a copy, with another inode number and the job's user as owner.
 |  Holds an ended TCP connection, or a unix socket whose name was removed

@@ -20,6 +20,7 @@
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/number.h"
+#include "common/system/cpu_mask.h"
 
 #define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
 #define READ_MS 200              /* how long a program may take to read its inotify events */
@@ -122,6 +123,9 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 		look_report(l, RESOURCE_DELETED_DIRECTORY, h, NULL);
 	else if (has_prefix(name, "/proc/") && strstr(name, "/task/"))
 		look_report(l, RESOURCE_THREAD_FILE, h, NULL);
+	else if (has_prefix(name, CPU_TOPOLOGY_DIR "/cpu/") &&
+		 mount_table_at(&l->mounts, CPU_TOPOLOGY_DIR "/cpu"))
+		look_report(l, RESOURCE_CPU_FILE, h, NULL);
 	else if ((lacking = user_rights_lacking(h->pid, link.s, name, &st)))
 		look_report(l, RESOURCE_FORBIDDEN_FILE, h, lacking);
 	else if (S_ISREG(st.stx_mode) && !mount_table_by_id(&l->mounts, st.stx_mnt_id) &&

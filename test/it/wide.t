@@ -279,6 +279,17 @@ ordinary_jobs() {
 }
 try "an ordinary job counts the CPUs of home, or of the node on which its user has started it, wherever it moves" ordinary_jobs
 
+holds_cpu_file() {
+	home_has_cpus 0-7
+	assert_match "$(family <<-'SH'
+		mosix-run -n n1 bash -c 'await moved; exec 3</sys/devices/system/cpu/cpu5/online; : >opened; await end' &
+		until mosixctl migrate $! n3 >/dev/null 2>&1; do kill -0 $!; done; : >moved; await opened
+		mosixctl checkpoint $! saved 2>&1 || true; : >end; wait
+	SH
+	)" 'cpu5/online.*may lack'
+}
+try "a job is not saved with a file of a CPU that its node only shows" holds_cpu_file
+
 binds_threads() {
 	assert_eq "$(family <<-'SH' | xargs
 		cc -xc -fopenmp -o .bin/places - <<'C'
