@@ -74,15 +74,6 @@ static int stat_file(const char *path, struct statx *ret)
 	return readlink(fd_link(fd).s, &first, 1) == 1 && first != '/' ? -ESRCH : 0;
 }
 
-/* A running shell may have put its output back on the descriptor since the walk has met it. */
-static bool has_become_lent(struct holding *h, const struct statx *now)
-{
-	struct statx before;
-
-	return holding_find_lent(h, now) &&
-	       !(holding_stat(h, &before) && holding_find_lent(h, &before));
-}
-
 static bool is_on_own_mount(const struct look *l, const struct statx *st)
 {
 	struct adopted_file adopted;
@@ -110,7 +101,8 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 
 	if (r < 0)
 		return r == -ESRCH ? r : 0;
-	if (has_become_lent(h, &st))
+	/* A running shell may have put its output back on the descriptor since the walk met it. */
+	if (holding_find_lent(h, &st) && holding_access(h) & W_OK)
 		return -ESRCH;
 	if (S_ISBLK(st.stx_mode) ||
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
