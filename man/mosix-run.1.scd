@@ -79,8 +79,8 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 	the current directory.
 
 *-o*, *--output* _FILE_
-	With *--detach*: empty _FILE_, and append the job's standard output and standard error to
-	it, as *>>* does. With *--array*, _FILE_ needs *%a* for the task's index.
+	With *--detach*: empty _FILE_, and write the job's standard output and standard error to
+	it. The job appends, as with *>>*, until it seeks in one of them. With *--array*, _FILE_ needs *%a* for the task's index.
 
 *--checkpoint-every* _TIME_
 	Save the job at this interval, such as _10m_ or _1h30m_. See *mosix-checkpoints*(7).

@@ -48,7 +48,8 @@ bool descriptor_is_file(int fd, uint64_t number)
 /* Leaves the pipe in place if the path no longer leads to the user's file. */
 static void replace_pipe(const struct init_descriptor *d)
 {
-	const int flags = (int)d->flags & (O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC);
+	const int flags = (int)d->flags &
+			  (O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC | INIT_APPENDS_UNTIL_SEEK);
 	const int fd = open(d->path, flags | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd < 0)

@@ -26,6 +26,7 @@
 #ifndef MOSIX_JOB_INIT_INIT_H
 #define MOSIX_JOB_INIT_INIT_H
 
+#include <fcntl.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -37,6 +38,9 @@
 #include "job/link/link.h"
 
 #define INIT_PATH MOSIX_LIBEXECDIR "/mosix-init"
+/* Marks the open file of job/guest/tether/seeks.h. A regular file keeps this flag, and ignores it.
+ */
+#define INIT_APPENDS_UNTIL_SEEK O_ASYNC
 #define INIT_SPEC_FD 3
 #define INIT_ERROR_FD 4
 #define INIT_BUNDLE_FD 5

@@ -188,10 +188,13 @@ void init_become_user(const struct init_spec *s)
 
 static void open_output(const char *path, int flags)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOCTTY | O_CLOEXEC | flags, 0666);
+	const int appends = O_APPEND | INIT_APPENDS_UNTIL_SEEK;
+	const int fd =
+		open(path, O_WRONLY | O_CREAT | O_NOCTTY | O_CLOEXEC | appends | flags, 0666);
 
 	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0 || dup2(fd, STDERR_FILENO) < 0)
 		init_fail(INIT_STAGE_OUTPUT, 0, errno);
+	(void)lseek(fd, 0, SEEK_END);
 }
 
 static void report_changed_scripts(const struct init_spec *s)

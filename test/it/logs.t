@@ -242,6 +242,25 @@ stopped() {
 }
 try "it is moved and saved while mosix-run is stopped" stopped
 
+detached() {
+	gives $'one\nother\ntwo\nHEADbody\nHEADbody\nHEADbody\n....body\nHEAD' <<-SH
+		program seek /usr/bin/python3 <<<'import os; os.write(1, b"....body\\n"); os.lseek(1, 0, 0); os.write(1, b"HEAD")'
+		detach() { job=\$(mosix-run -d -o log $1 "\$@"); }
+		finish() { mosixctl wait -q "\$job"; cat log; }
+		detach job 'say("one"); stop("1"); os.lseek(1, sys.stdout.tell(), os.SEEK_SET); say("two")'
+		at 1 eval 'echo other >>log'; finish
+		detach $2 seek; finish
+		detach $2 sh -c 'seek 2>/dev/null'; finish
+		detach job 'say("....body"); stop("2"); os.pwrite(1, b"HEAD", 0)'
+		at 2 eval 'mosixctl checkpoint -q \$job saved; mosixctl migrate -q \$job n3'; finish
+		detach $2 sh -c 'seek >>log'; finish
+	SH
+}
+try "the file of -o appends until the job seeks in it" detached '-n n1' ''
+try "so it does away from home" detached '-n n2' ''
+try "and for a job that the job starts" detached '' '--spread mosix-run -n n2'
+try "and for a child" detached '' '--send seek'
+
 full_disk() {
 	lab sh n1 sh -c 'mkdir -p /mnt/small && mount -t tmpfs -o size=64k,mode=777 small /mnt/small'
 	on_exit 'lab sh n1 umount -l /mnt/small; lab sh n1 rmdir /mnt/small'

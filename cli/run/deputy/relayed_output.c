@@ -95,7 +95,8 @@ static ssize_t write_collected(unsigned int stream, int fd, uint64_t at)
 		return 0;
 	if (o->appended && o->has_sought && (at == LINK_AT_OFFSET || at == LINK_AT_END))
 		clear_append(o, fd, at == LINK_AT_OFFSET);
-	o->next = at;
+	/* The real file may have stopped appending (job/guest/tether/seeks.h). */
+	o->next = o->appended && at == LINK_AT_END ? LINK_AT_OFFSET : at;
 	n = relayed_output_continue(stream, fd, fifo_data(&o->collected), o->collected.len);
 	fifo_drop(&o->collected, o->collected.len);
 	return n;

@@ -293,6 +293,7 @@ static bool add_copied_file(struct search *s, int fd)
 	if (!d)
 		return false;
 	d->has_inode = true;
+	d->flags = (uint32_t)fcntl(fd, F_GETFL) & INIT_APPENDS_UNTIL_SEEK;
 	d->inode = open_file_number(fd);
 	return true;
 }

@@ -2,14 +2,9 @@
 /* Finds the stream behind a call's descriptor; see deputy_calls.h. */
 #include "job/guest/tether/deputy_calls.h"
 
-#include <errno.h>
 #include <sys/syscall.h>
-#include <unistd.h>
 
 #include "ckpt/process/far_semaphore.h"
-#include "ckpt/process/tasks.h"
-#include "common/cleanup.h"
-#include "common/fd.h"
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/watcher/likeness.h"
@@ -60,18 +55,6 @@ static uint64_t find_written(const struct stdio *stdio, pid_t tid, uint64_t fds)
 	return streams;
 }
 
-/*
- * True if the job has opened a relayed file anew. We do not try lseek(), because that would wait
- * for another thread's write, which in turn waits for us.
- */
-static bool has_own_offset(const struct held_call *call)
-{
-	_cleanup_fd_ int fd = tasks_copy_thread_fd(call->tid, (int)call->args[0]);
-	char none;
-
-	return fd >= 0 && (pread(fd, &none, 0, 0) == 0 || errno != ESPIPE);
-}
-
 bool deputy_call_translate(const struct shared_input *input, const struct held_call *call,
 			   struct deputy_call *ret)
 {
@@ -96,8 +79,6 @@ bool deputy_call_translate(const struct shared_input *input, const struct held_c
 		return shared_input_is_at_home(input, stream);
 	}
 	*ret = (struct deputy_call){LINK_CALL_SYNC, {stream, a[1], a[2]}};
-	if (call->number == SYS_lseek && stream != LINK_CONTROL && has_own_offset(call))
-		return false;
 	if (call->number == SYS_lseek)
 		ret->kind = LINK_CALL_SEEK;
 	else if (call->number == SYS_ftruncate)

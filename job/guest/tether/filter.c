@@ -27,6 +27,7 @@
 #include "job/container/descriptor_spec.h"
 #include "job/cpus/seen_cpus.h"
 #include "job/guest/lent_files.h"
+#include "job/guest/tether/seeks.h"
 #include "job/guest/tether/shared_input.h"
 
 #define FILE_CALLS_LENGTH 12 /* instructions before the list of descriptors */
@@ -127,6 +128,25 @@ static const struct sock_filter groups[] = {
 
 /* A child that has come home may have no watcher yet, and its Pythons need their library. */
 static const struct sock_filter new_programs[] = {SKIP(BPF_JEQ, SYS_set_tid_address, 0, 1), HOLD};
+
+/* Each Python asks for its offset, with an lseek() of 0 bytes. */
+static const struct sock_filter seeks[] = {
+	SKIP(BPF_JEQ, SYS_pwrite64, 9, 0),
+	SKIP(BPF_JEQ, SYS_pwritev, 8, 0),
+	SKIP(BPF_JEQ, SYS_pwritev2, 7, 0),
+	SKIP(BPF_JEQ, SYS_lseek, 0, 11),
+	LOAD(args[2]),
+	SKIP(BPF_JEQ, SEEK_SET, 4, 0),
+	LOAD_HIGH(args[1]),
+	SKIP(BPF_JEQ, 0, 0, 2),
+	LOAD(args[1]),
+	SKIP(BPF_JEQ, 0, 4, 0),
+	LOAD(args[0]),
+	SKIP(BPF_JEQ, STDOUT_FILENO, 1, 0),
+	SKIP(BPF_JEQ, STDERR_FILENO, 0, 1),
+	HOLD,
+	LOAD(nr),
+};
 
 /* Holds the call if its first argument is one of @fds. Appends @n + 3 instructions. */
 static size_t append_descriptors(const uint32_t *fds, uint8_t n, struct sock_filter *to,
@@ -313,7 +333,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic && !c->view.token))
+	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic && !c->view.token &&
+				!seeks_are_held(spec)))
 		return 0;
 	APPEND(ret, count, head);
 	count += traps_build(&c->traps, ret + count);
@@ -340,6 +361,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	}
 	if (job_copy_may_spread(c))
 		APPEND(ret, count, kills);
+	if (seeks_are_held(spec))
+		APPEND(ret, count, seeks);
 	if (spec->automatic) {
 		APPEND(ret, count, groups);
 		count = append_input(c, ret, count);

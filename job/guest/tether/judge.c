@@ -41,6 +41,7 @@
 #include "job/guest/tether/fd_paths.h"
 #include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
+#include "job/guest/tether/seeks.h"
 #include "job/guest/tether/watched_disks.h"
 
 #define DNS_PORT 53
@@ -528,6 +529,9 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		awaited_input_search(&ret->input, c->cgroup);
 	} else if (awaited_input_is_call(call->number)) {
 		awaited_input_add(&ret->input, call);
+	} else if (seek_is_call(call->number)) {
+		if (!seek_prepare(call) && q->is_for_deputy)
+			t.verdict->kind = VERDICT_CALL;
 	} else if (call->number == SYS_flock) {
 		if (directory_lock_needs_home(call, t.verdict->text))
 			t.verdict->kind = VERDICT_PULL;

@@ -48,6 +48,7 @@ bool tether_is_ipc_call(int number);
 struct tether_question {
 	struct held_call call;
 	struct ucred peer;  /* for SO_PEERCRED */
+	bool is_for_deputy; /* an lseek(), unless its descriptor has an offset */
 	bool may_need_home; /* for its carried descriptors */
 	bool has_dialled_out, has_dialled_home;
 };

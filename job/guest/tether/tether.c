@@ -32,6 +32,7 @@
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/pulls.h"
+#include "job/guest/tether/seeks.h"
 #include "job/guest/tether/shared_input.h"
 #include "job/guest/tether/stat_calls.h"
 
@@ -122,8 +123,10 @@ static void judge_again(struct call *c)
 /* Ends the wait of a call for which the job will not come home. */
 static void decline(struct tether *t, struct call *c)
 {
-	if (c->verdict.fallback)
+	if (c->verdict.fallback) {
 		c->verdict.kind = c->verdict.fallback;
+		c->is_judged = true;
+	}
 	if (c->verdict.must_wait || c->verdict.fallback)
 		return;
 	if (c->what.number == CALL_32BIT)
@@ -274,6 +277,7 @@ void tether_note_lent(struct tether *t, unsigned int stream)
 static void judge_call(struct tether *t, const struct call *c)
 {
 	struct tether_question question = {.call = c->what,
+					   .is_for_deputy = c->verdict.fallback == VERDICT_CALL,
 					   .may_need_home = carried_may_need_home(t->carried),
 					   .has_dialled_out = t->has_dialled_out,
 					   .has_dialled_home = t->has_dialled_home};
@@ -473,6 +477,11 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 {
 	const bool is_for_deputy = deputy_call_translate(&t->input, &c->what, &c->for_deputy);
 
+	/* Only the judge can tell a relayed file from one that the job has opened anew. */
+	if (c->what.number == SYS_lseek && (is_for_deputy || seeks_are_held(t->copy->spec))) {
+		c->verdict.fallback = is_for_deputy ? VERDICT_CALL : VERDICT_GO_ON;
+		return;
+	}
 	c->is_judged = true;
 	c->verdict.kind = VERDICT_CALL;
 	if (!is_for_deputy && c->what.number == FAR_CALL)
@@ -524,7 +533,7 @@ static void judge_file_call(struct tether *t, struct call *c)
 			 "it needs the output file behind descriptor %d", fd);
 	} else if (c->what.number == SYS_flock) {
 		judge_lock(t, c);
-	} else {
+	} else if (!seek_is_call(c->what.number) || !seeks_are_held(t->copy->spec)) {
 		let_go_on(t, c);
 	}
 }
