@@ -54,7 +54,15 @@ static void tell_taken(struct socket_flow *f, uint64_t taken)
 static bool may_read(const struct socket_flow *f, enum flow_pace pace)
 {
 	return !f->has_read_all && !lane_is_full(f->lane) &&
-	       (pace != FLOW_AS_USUAL || f->unwritten < LANE_OUTPUT_WINDOW);
+	       (pace != FLOW_AS_USUAL || (f->has_turn && f->unwritten < LANE_OUTPUT_WINDOW));
+}
+
+static bool has_waiting_output(struct socket_flow *f)
+{
+	const bool has_any = fd_poll(f->stand_in->fd, POLLIN, 0);
+
+	f->has_turn &= has_any;
+	return has_any;
 }
 
 /* Reads only what is there at first, so that a record ends where a write has ended. */
@@ -63,7 +71,7 @@ static void take_output(struct socket_flow *f, enum flow_pace pace)
 	static uint8_t buffer[LANE_DATA_MAX];
 	const int fd = f->stand_in->fd;
 
-	while (may_read(f, pace) && fd_poll(fd, POLLIN, 0)) {
+	while (may_read(f, pace) && has_waiting_output(f)) {
 		const size_t waiting = queue_bytes(fd, FIONREAD);
 		struct iovec part = {buffer, MIN(MAX(waiting, 1), sizeof(buffer))};
 		struct msghdr m = {.msg_iov = &part, .msg_iovlen = 1};
@@ -80,6 +88,7 @@ static void take_output(struct socket_flow *f, enum flow_pace pace)
 			return;
 		}
 		lane_send(f->lane, (struct lane_record){LANE_DATA, f->id, 0, buffer, (size_t)n});
+		f->output_mark = lane_mark(f->lane);
 		f->unwritten += (size_t)n + LANE_RECORD_BYTES;
 		f->talk->bytes += (size_t)n;
 		f->talk->turns += f->has_new_input;

@@ -31,6 +31,8 @@ struct socket_flow {
 	unsigned int due_ends, done_ends; /* from the deputy: enum lane_end */
 	unsigned int told_ends;           /* to it */
 	size_t unwritten;                 /* bytes of output that the deputy has not confirmed */
+	uint64_t output_mark;             /* of the lane, behind its last output */
+	bool has_turn;                    /* its output is read until none is left */
 	bool has_read_all, is_reset;
 	bool has_lost_extras; /* the job has passed a descriptor with a call that is not held */
 };

@@ -35,18 +35,12 @@ static const struct argp argp = {
 	       "mosix-spare.",
 };
 
-/* Sends the job's printed output ahead of its later writes to sockets. */
 static void serve_sockets(const struct guest *g)
 {
-	const struct lane *lane = streams_lane(g->streams);
-	const uint64_t mark = lane_mark(lane);
-
-	if (!lane_epoch(lane) || !job_copy_is_running(&g->copy))
+	if (!lane_epoch(streams_lane(g->streams)) || !job_copy_is_running(&g->copy))
 		return;
 	carried_serve(g->carried, FLOW_AS_USUAL);
 	tether_serve_sockets(g->tether);
-	if (lane_mark(lane) != mark)
-		streams_take_output(g->streams);
 }
 
 /* Runs before the loop waits, and does the work that the last events made possible. */
@@ -55,6 +49,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	struct guest *g = w->data;
 
 	children_reap(g->copy.init, store_process_pid(g->store));
+	output_barrier_give_turns(g->barrier);
 	serve_sockets(g);
 	guest_job_before_wait(g);
 	streams_take_messages(g->streams);

@@ -16,11 +16,13 @@
 #include "common/fd.h"
 #include "common/mfs/job_marks.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/turns.h"
 
 #define STALL_SECONDS TEST_NUMBER("guest/unlock-seconds", 10)
 /* A change may hold the lock of a directory, for which a recall waits two seconds at most. */
 #define CHANGE_MS ((int64_t)TEST_NUMBER("guest/change-ms", 1000))
 #define CHANGE_TICK_SECONDS 0.1
+#define TURNS_AT_ONCE 8
 #define PIPEFUL_BYTES (64u << 10)
 
 struct request {
@@ -54,6 +56,13 @@ struct output_barrier {
 	struct queue changes;
 	int64_t behind_ms[LINK_STREAM_END]; /* since when a stream holds them up; 0: it does not */
 	uint64_t late_fence;                /* for which one has waited in vain */
+
+	ev_io turns;
+	bool has_turns; /* more may be listed */
+	bool has_next;
+	struct turn next;
+	struct request before_next; /* its fence is a mark of the lane */
+	ev_timer turn_tick;
 
 	int under_way, flag; /* the descriptor for mosix-mfs, and the eventfd in it */
 	bool is_raised, watches_job;
@@ -94,7 +103,7 @@ static bool settle(struct output_barrier *b)
 {
 	struct epoll_event seen[LINK_STREAM_END + 3];
 
-	if (!job_copy_is_running(b->copy) || (!b->watches_job && !watch_job(b)))
+	if (!job_copy_is_running(b->copy) || b->has_next || (!b->watches_job && !watch_job(b)))
 		return false;
 	b->watches_job = true;
 	for (const struct carried_entry *e = NULL; (e = carried_next(b->carried, e));)
@@ -218,8 +227,8 @@ static void on_unlock_tick(struct ev_loop *loop, ev_timer *w, int revents)
 
 /* ------------------------------------------------------------------ changes */
 
-/* Takes from @r what has held changes up for long enough. */
-static void pass_late_output(struct output_barrier *b, struct request *r)
+/* Takes from @r the streams that have held others up for long enough. */
+static void pass_late_streams(struct output_barrier *b, struct request *r)
 {
 	const int64_t late_ms = clock_ms() - CHANGE_MS;
 
@@ -232,7 +241,12 @@ static void pass_late_output(struct output_barrier *b, struct request *r)
 		if (b->behind_ms[i] && b->behind_ms[i] <= late_ms)
 			r->mark.offsets[i] = 0;
 	}
-	if (r->since_ms <= late_ms)
+}
+
+static void pass_late_output(struct output_barrier *b, struct request *r)
+{
+	pass_late_streams(b, r);
+	if (r->since_ms <= clock_ms() - CHANGE_MS)
 		b->late_fence = r->fence;
 	if (!carried_has_passed(b->carried, b->late_fence))
 		r->fence = 0;
@@ -263,6 +277,70 @@ static void on_change_tick(struct ev_loop *loop, ev_timer *w, int revents)
 		pass_late_output(q->barrier, each);
 }
 
+/* ------------------------------------------------------------------ further output */
+
+static void on_turns(struct ev_loop *loop, ev_io *w, int revents)
+{
+	((struct output_barrier *)w->data)->has_turns = true;
+}
+
+static void on_turn_tick(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct output_barrier *b = w->data;
+
+	pass_late_streams(b, &b->before_next);
+}
+
+/* The lane keeps the order among connections, and the job link that of an end of file. */
+static bool find_next_turn(struct output_barrier *b)
+{
+	struct request *r = &b->before_next;
+
+	b->has_next = b->has_turns = b->has_turns && turns_next(&b->next);
+	if (!b->has_next)
+		return false;
+	*r = (struct request){.since_ms = clock_ms()};
+	if (b->next.stream != LINK_CONTROL)
+		r->fence = lane_mark(streams_lane(b->streams));
+	streams_mark_turns(b->streams, b->next.stream, &r->mark);
+	if (streams_bytes_before(b->streams, &r->mark) &&
+	    streams_has_only_end(b->streams, b->next.stream))
+		r->mark = (struct output_mark){};
+	pass_late_streams(b, r);
+	return true;
+}
+
+void output_barrier_give_turns(struct output_barrier *b)
+{
+	const bool is_running = job_copy_is_running(b->copy);
+
+	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+		if (b->behind_ms[i] && !bytes_before(b, i, UINT64_MAX))
+			b->behind_ms[i] = 0;
+	for (int i = 0; is_running && (b->has_next || (i < TURNS_AT_ONCE && find_next_turn(b)));
+	     i++) {
+		if (streams_bytes_before(b->streams, &b->before_next.mark) ||
+		    !lane_has_reached(streams_lane(b->streams), b->before_next.fence))
+			break;
+		b->has_next = false;
+		if (b->next.stream == LINK_CONTROL)
+			carried_take_turn(b->carried, b->next.id);
+		else
+			streams_take_turn(b->streams, b->next.stream);
+	}
+}
+
+static void watch_turns(struct output_barrier *b)
+{
+	const bool is_running = job_copy_is_running(b->copy);
+
+	watch_io(&b->turns, b->turns.fd, is_running && !b->has_next ? EV_READ : 0);
+	if (!is_running || !b->has_next)
+		ev_timer_stop(event_loop, &b->turn_tick);
+	else if (!ev_is_active(&b->turn_tick))
+		ev_timer_again(event_loop, &b->turn_tick);
+}
+
 /* ------------------------------------------------------------------ the guest */
 
 void output_barrier_before_wait(struct output_barrier *b, bool is_freezing)
@@ -271,19 +349,19 @@ void output_barrier_before_wait(struct output_barrier *b, bool is_freezing)
 	const bool is_served = is_freezing || !job_copy_is_frozen(b->copy);
 	const bool holds_any = b->unlocks.waiting || b->changes.waiting;
 
-	if (holds_any && is_served)
+	watch_turns(b);
+	if (holds_any && is_freezing) {
 		streams_take_output(b->streams);
-	if (holds_any && is_freezing)
 		carried_serve(b->carried, FLOW_SETTLE);
+	} else if (holds_any) {
+		streams_hurry(b->streams);
+	}
 	while (b->unlocks.waiting && (!is_served || has_arrived(b, b->unlocks.waiting))) {
 		let_oldest_go(&b->unlocks);
 		b->missing_bytes = b->stalled_seconds = 0;
 	}
 	if (!b->changes.has_had_any)
 		return;
-	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-		if (b->behind_ms[i] && !bytes_before(b, i, UINT64_MAX))
-			b->behind_ms[i] = 0;
 	/* First, because the thread that goes on may make its next change at once. */
 	set_flag(b, !settle(b));
 	while (b->changes.waiting && (!is_served || has_arrived(b, b->changes.waiting)))
@@ -373,7 +451,8 @@ struct output_barrier *output_barrier_new(const struct job_copy *copy,
 					  struct daemon_connection *daemon, struct streams *streams,
 					  struct carried *carried)
 {
-	struct output_barrier *b = malloc(sizeof(*b));
+	const int turns = turns_start();
+	struct output_barrier *b = turns < 0 ? nullptr : malloc(sizeof(*b));
 
 	if (!b)
 		return NULL;
@@ -392,6 +471,9 @@ struct output_barrier *output_barrier_new(const struct job_copy *copy,
 	ev_io_init(&b->changes.io, on_change, -1, 0);
 	ev_timer_init(&b->changes.tick, on_change_tick, 0, CHANGE_TICK_SECONDS);
 	b->changes.io.data = b->changes.tick.data = &b->changes;
+	ev_io_init(&b->turns, on_turns, turns, 0);
+	ev_timer_init(&b->turn_tick, on_turn_tick, 0, CHANGE_TICK_SECONDS);
+	b->turns.data = b->turn_tick.data = b;
 	ev_check_init(&b->awake, on_awake);
 	ev_set_priority(&b->awake, EV_MAXPRI);
 	b->awake.data = b;

@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps a job's output, posts and carried data ahead of what it does to files afterwards. Before
- * mosix-mfs passes a change or an unlock on, it connects to a socket of the guest and waits
+ * Keeps a job's output, posts and carried data ahead of what it does afterwards.
+ *
+ * A pipe, terminal or connection gets its turn (turns.h) when the deputy has written the output of
+ * the earlier turns.
+ *
+ * Before mosix-mfs passes a change or an unlock on, it connects to a socket of the guest and waits
  * (mfsfuse/client/dispatch/output_barrier.h). The guest ends the connection once the deputy has
  * written all that the job had written by then. Until then it sends a byte each second.
  *
@@ -12,7 +16,7 @@
  * The job's write has returned where a full pipe would have held it, so the pipe's reader may be
  * waiting for this very change. And the change may come from a process that writes no output. So:
  *
- * - Changes wait for a stream for one second. Then they pass it until it has caught up.
+ * - Turns and changes wait for a stream for one second. Then they pass it until it has caught up.
  * - An unlock waits while the reader takes anything. If it takes nothing for long, the guest tells
  *   the user, and makes no unlock of this copy wait any more.
  *
@@ -36,8 +40,10 @@ bool output_barrier_may_hold(const struct output_barrier *b);
 bool output_barrier_holds_unlock(const struct output_barrier *b);
 /* True if this copy has given up a lock. */
 bool output_barrier_has_seen_unlock(const struct output_barrier *b);
+/* Call it first in each pass of the loop. */
+void output_barrier_give_turns(struct output_barrier *b);
 /*
- * Call it in each turn of the loop, after all that reads output and before streams_before_wait().
+ * Call it in each pass of the loop, after all that reads output and before streams_before_wait().
  * A frozen job's output is served only if it @is_freezing.
  */
 void output_barrier_before_wait(struct output_barrier *b, bool is_freezing);

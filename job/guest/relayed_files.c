@@ -44,6 +44,7 @@ struct request {
 	enum link_call call;
 	unsigned int stream;
 	uint64_t argument, second;
+	uint64_t lane_mark; /* behind the job's earlier output to its connections */
 	enum { REQUEST_NEW, REQUEST_MEASURED, REQUEST_PUT, REQUEST_SENT } state;
 	struct request *prev, *next;
 	size_t len;
@@ -261,7 +262,8 @@ static bool advance(struct relayed_files *r, struct request *q)
 		ask_for_read(r, q);
 	if (q->state == REQUEST_NEW)
 		measure_if_long(r, q);
-	if (inspector_is_busy(&r->inspector))
+	if (inspector_is_busy(&r->inspector) ||
+	    !lane_has_reached(streams_lane(r->streams), q->lane_mark))
 		return false;
 	if (q->state == REQUEST_MEASURED && q->len) {
 		const int error = streams_put(r->streams, q->stream, q->data, q->len);
@@ -333,6 +335,10 @@ static void add_request(struct relayed_files *r, const struct relayed_request *f
 	q->id = from->id;
 	q->tid = from->tid;
 	q->stream = from->stream;
+	if (job_copy_is_running(r->mount.copy) && carried_has_output(r->carried)) {
+		carried_flush(r->carried);
+		q->lane_mark = lane_mark(streams_lane(r->streams));
+	}
 	if (data)
 		memcpy(q->data, data, head.len);
 	DL_APPEND(r->requests, q);
@@ -402,7 +408,8 @@ static bool may_go_early(const struct relayed_files *r, const struct request *q)
 	const struct file *f = &r->files[q->stream];
 
 	return !job_copy_is_at_home(r->mount.copy) && !r->requests && !f->length &&
-	       f->next == q->argument && q->len <= f->early_bytes && !may_be_part(q);
+	       f->next == q->argument && q->len <= f->early_bytes && !may_be_part(q) &&
+	       !carried_has_output(r->carried);
 }
 
 static void do_write(struct relayed_files *r, const struct relayed_request *q)

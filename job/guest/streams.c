@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@
 #include "job/container/pipe_pieces.h"
 #include "job/container/terminal.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/turns.h"
 
 #define READ_SIZE (64u << 10)
 /* Frames wait in the endpoint while a channel has this many bytes queued. */
@@ -52,6 +54,7 @@ struct streams {
 	struct stdio stdio;
 	ev_io pipe_io[LINK_STREAM_END], tty_io;
 	struct input inputs[LINK_STREAM_END];
+	bool has_turn[LINK_STREAM_END]; /* an output that we read until it is empty */
 	ev_timer unread_timer;
 	ev_timer ack_timer;                   /* runs while acknowledgements are held */
 	bool acks_are_due;                    /* it has expired in this turn */
@@ -305,6 +308,19 @@ static bool has_room_for_piece(const struct streams *s, unsigned int stream)
 	return endpoint_space(s->ep, stream) >= PIPE_BUF;
 }
 
+/* Returns POLLIN if the job has written to its pipe, and POLLHUP if it has closed that. */
+static int look_at_pipe(const struct streams *s, unsigned int stream)
+{
+	if (!is_output_pipe(s, stream) || s->stdio.pipes[stream] < 0)
+		return 0;
+	return fd_poll(s->stdio.pipes[stream], POLLIN, 0);
+}
+
+static int watch_pipe(const struct streams *s, unsigned int stream)
+{
+	return turns_watch(s->stdio.pipes[stream], EPOLLIN, (struct turn){.stream = stream});
+}
+
 static void take_pipe(struct streams *s, unsigned int stream)
 {
 	static uint8_t buf[READ_SIZE];
@@ -315,7 +331,7 @@ static void take_pipe(struct streams *s, unsigned int stream)
 			pipe_read_piece(s->stdio.pipes[stream], buf, output_room(s, stream), &more);
 
 		if (n == -EAGAIN)
-			return;
+			break;
 		/* End of file, or no memory: a closed pipe is better for the job than lost bytes.
 		 */
 		if (n <= 0 || endpoint_put(s->ep, stream, buf, (size_t)n) < 0) {
@@ -325,12 +341,18 @@ static void take_pipe(struct streams *s, unsigned int stream)
 		}
 		total += (size_t)n;
 	}
+	if (more || !s->has_turn[stream])
+		return;
+	s->has_turn[stream] = false;
+	/* The end gets a turn of its own, behind what the job has written to other pipes. */
+	if (look_at_pipe(s, stream) & POLLHUP)
+		(void)watch_pipe(s, stream);
 }
 
 static void take_pipes(struct streams *s)
 {
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
-		if (is_output_pipe(s, i) && stdio_unread(&s->stdio, i))
+		if (look_at_pipe(s, i))
 			take_pipe(s, i);
 }
 
@@ -347,6 +369,7 @@ static bool take_tty(struct streams *s)
 	if (!len)
 		return true;
 	n = read(s->stdio.master, buf, len);
+	s->has_turn[LINK_TTY_OUT] &= n > 0;
 	if (n <= 0)
 		return false;
 	/* Discard the output if its reader is gone: a terminal still accepts writes then. */
@@ -363,13 +386,10 @@ static void pipe_event(struct ev_loop *loop, ev_io *w, int revents)
 
 	if (!job_copy_is_running(s->copy))
 		return;
-	if (!link_is_input(stream)) {
+	if (!link_is_input(stream))
 		take_pipe(s, stream);
-		if (s->stdio.pipes[stream] < 0)
-			take_pipes(s);
-	} else if (revents & EV_READ && fd_poll(w->fd, POLLOUT, 0) & POLLERR) {
+	else if (revents & EV_READ && fd_poll(w->fd, POLLOUT, 0) & POLLERR)
 		close_input(s, stream);
-	}
 }
 
 static void tty_event(struct ev_loop *loop, ev_io *w, int revents)
@@ -425,6 +445,12 @@ void streams_take_tty(struct streams *s)
 		take_all_of_tty(s);
 }
 
+void streams_hurry(struct streams *s)
+{
+	streams_take_tty(s);
+	endpoint_hurry(s->ep);
+}
+
 void streams_take_output(struct streams *s)
 {
 	take_all_of_tty(s);
@@ -432,15 +458,53 @@ void streams_take_output(struct streams *s)
 	endpoint_hurry(s->ep);
 }
 
+void streams_take_turn(struct streams *s, unsigned int stream)
+{
+	s->has_turn[stream] = true;
+	if (stream == LINK_TTY_OUT)
+		take_all_of_tty(s);
+	else if (s->stdio.pipes[stream] >= 0)
+		take_pipe(s, stream);
+}
+
+/* Returns how far the job has written. The end of a pipe counts as a byte until it is delivered. */
+static uint64_t find_end(const struct streams *s, unsigned int stream)
+{
+	const uint64_t put = endpoint_put_total(s->ep, stream);
+	const int events = look_at_pipe(s, stream);
+
+	if (is_output_pipe(s, stream) && s->stdio.pipes[stream] < 0)
+		return put + !endpoint_is_finished(s->ep, stream);
+	return put + (events & POLLIN ? stdio_unread(&s->stdio, stream) : 0) + !!(events & POLLHUP);
+}
+
 void streams_mark_output(const struct streams *s, struct output_mark *ret)
 {
 	*ret = (struct output_mark){0};
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
 		if (is_output_pipe(s, i))
-			ret->offsets[i] = endpoint_put_total(s->ep, i) + stdio_unread(&s->stdio, i);
+			ret->offsets[i] = find_end(s, i);
 	ret->offsets[LINK_CONTROL] = s->last_post;
 	/* A terminal does not tell how much it holds, but it is less than a window. */
 	ret->offsets[LINK_TTY_OUT] = endpoint_put_total(s->ep, LINK_TTY_OUT) + LINK_WINDOW;
+}
+
+void streams_mark_turns(const struct streams *s, unsigned int next, struct output_mark *ret)
+{
+	*ret = (struct output_mark){0};
+	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
+		if (i == next || (!is_output_pipe(s, i) && i != LINK_TTY_OUT))
+			continue;
+		ret->offsets[i] =
+			s->stdio.pipes[i] < 0 ? find_end(s, i) : endpoint_put_total(s->ep, i);
+		if (s->has_turn[i])
+			ret->offsets[i] += stdio_unread(&s->stdio, i);
+	}
+}
+
+bool streams_has_only_end(const struct streams *s, unsigned int stream)
+{
+	return look_at_pipe(s, stream) == POLLHUP;
 }
 
 uint64_t streams_bytes_before(const struct streams *s, const struct output_mark *mark)
@@ -449,10 +513,13 @@ uint64_t streams_bytes_before(const struct streams *s, const struct output_mark 
 	uint64_t bytes = post - MIN(post, endpoint_control_done_total(s->ep));
 
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++) {
-		if (i == LINK_CONTROL || !mark->offsets[i] || endpoint_is_broken(s->ep, i) ||
-		    (endpoint_is_flushed(s->ep, i) && !stdio_unread(&s->stdio, i)))
+		uint64_t end = mark->offsets[i];
+
+		if (i == LINK_CONTROL || !end || link_is_input(i) || endpoint_is_broken(s->ep, i))
 			continue;
-		bytes += mark->offsets[i] - MIN(mark->offsets[i], endpoint_taken(s->ep, i));
+		if (end > endpoint_put_total(s->ep, i))
+			end = MIN(end, find_end(s, i));
+		bytes += end - MIN(end, endpoint_taken(s->ep, i));
 	}
 	return bytes;
 }
@@ -486,7 +553,8 @@ bool streams_is_idle(const struct streams *s, unsigned int stream)
 bool streams_is_flushed(const struct streams *s)
 {
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
-		if (is_output_pipe(s, i) && !endpoint_is_flushed(s->ep, i))
+		if (is_output_pipe(s, i) &&
+		    !(s->stdio.pipes[i] < 0 ? endpoint_is_finished : endpoint_is_flushed)(s->ep, i))
 			return false;
 	return true;
 }
@@ -536,13 +604,13 @@ int streams_flush(struct streams *s)
 	streams_take_tty(s);
 	for (unsigned int i = 0; r == 0 && i < endpoint_stream_end(s->ep); i++) {
 		uint8_t body[sizeof(uint64_t)];
-		uint64_t unread;
+		uint64_t end;
 
 		if (!is_output_pipe(s, i) && i != LINK_TTY_OUT)
 			continue;
-		unread = stdio_unread(&s->stdio, i);
-		le_put(body, endpoint_put_total(s->ep, i) + unread, sizeof(body));
-		if (unread || !endpoint_is_flushed(s->ep, i))
+		end = find_end(s, i);
+		le_put(body, end, sizeof(body));
+		if (!endpoint_is_broken(s->ep, i) && end > endpoint_taken(s->ep, i))
 			r = endpoint_control_put(s->ep, LINK_FLUSH, (uint16_t)i, body,
 						 sizeof(body));
 	}
@@ -640,7 +708,7 @@ static bool has_other_output(const struct streams *s, unsigned int stream)
 {
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
 		if (i != stream && (is_output_pipe(s, i) || i == LINK_TTY_OUT) &&
-		    (!endpoint_is_flushed(s->ep, i) || stdio_unread(&s->stdio, i)))
+		    !endpoint_is_broken(s->ep, i) && find_end(s, i) > endpoint_taken(s->ep, i))
 			return true;
 	return endpoint_control_done_total(s->ep) < s->last_post;
 }
@@ -867,9 +935,10 @@ static void update_stdio_watchers(struct streams *s, bool on)
 			watch_io(&s->pipe_io[i], s->stdio.pipes[i], on ? input_events(s, i) : 0);
 		else if (is_output_pipe(s, i))
 			watch_io(&s->pipe_io[i], s->stdio.pipes[i],
-				 on && has_room_for_piece(s, i) ? EV_READ : 0);
+				 on && s->has_turn[i] && has_room_for_piece(s, i) ? EV_READ : 0);
 	}
-	if (endpoint_space(s->ep, LINK_TTY_OUT) || endpoint_is_broken(s->ep, LINK_TTY_OUT))
+	if (s->has_turn[LINK_TTY_OUT] &&
+	    (endpoint_space(s->ep, LINK_TTY_OUT) || endpoint_is_broken(s->ep, LINK_TTY_OUT)))
 		tty |= EV_READ;
 	watch_io(&s->tty_io, s->stdio.master, on ? tty : 0);
 }
@@ -934,11 +1003,21 @@ int streams_pack(const struct streams *s, struct packer *p)
 	return stdio_pack(&s->stdio, p);
 }
 
-static void add_pipes_to_link(struct streams *s)
+/* A terminal's output reaches the master a moment late, but each write wakes the slave at once. */
+static int add_ends(struct streams *s, struct err *e)
 {
-	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
+	const struct turn terminal = {.stream = LINK_TTY_OUT};
+	int r = turns_watch(s->stdio.master, EPOLLIN, terminal);
+
+	if (r == 0)
+		r = turns_watch(s->stdio.slave, EPOLLOUT, terminal);
+	for (unsigned int i = 0; r == 0 && i < LINK_STREAM_END; i++) {
 		if (stdio_has_pipe(&s->stdio, i))
 			endpoint_add_stream(s->ep, i);
+		if (is_output_pipe(s, i))
+			r = watch_pipe(s, i);
+	}
+	return r < 0 ? err_sys(e, r, "cannot watch the job's output") : 0;
 }
 
 int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
@@ -957,7 +1036,9 @@ int streams_unpack(struct streams *s, struct unpacker *u, bool from_checkpoint,
 		return r;
 	endpoint_free(s->ep);
 	s->ep = steal_ptr(ep);
-	add_pipes_to_link(s);
+	r = add_ends(s, e);
+	if (r < 0)
+		return r;
 	streams_note_settled(s, 0);
 	if (from_checkpoint)
 		endpoint_restart(s->ep, s->input_skip);
@@ -1029,9 +1110,8 @@ int streams_create(struct streams *s, const struct stdio_spec *spec, int ret_chi
 {
 	int r = stdio_create(&s->stdio, spec, &s->copy->container, ret_child, e);
 
-	if (r < 0)
+	if (r < 0 || (r = add_ends(s, e)) < 0)
 		return r;
-	add_pipes_to_link(s);
 	r = give_first_input(s);
 	if (r < 0)
 		return err_sys(e, r, "cannot give the job its input");

@@ -53,11 +53,19 @@ void streams_before_wait(struct streams *s);
 
 /* Queues as much terminal output as fits, so that it precedes the next report on the job. */
 void streams_take_tty(struct streams *s);
-/* The same for all output, even while the job is being frozen. */
+/* The same, and lets no early write linger. */
+void streams_hurry(struct streams *s);
+/* The same for all output, out of turn, and even while the job is being frozen. */
 void streams_take_output(struct streams *s);
-/* Marks the end of what the job has written so far. */
+/* Reads the output whose turn has come (turns.h), and goes on until that is empty. */
+void streams_take_turn(struct streams *s, unsigned int stream);
+/* True if the job has closed this pipe, and we have read all its data. */
+bool streams_has_only_end(const struct streams *s, unsigned int stream);
+/* Marks the output of the turns so far, except that of the @next stream. */
+void streams_mark_turns(const struct streams *s, unsigned int next, struct output_mark *ret);
+/* Marks all that the job has written and closed so far. */
 void streams_mark_output(const struct streams *s, struct output_mark *ret);
-/* Returns how much the deputy has yet to write up to @mark. Call streams_take_output() first. */
+/* Returns how much the deputy has yet to write up to @mark. Call streams_take_tty() first. */
 uint64_t streams_bytes_before(const struct streams *s, const struct output_mark *mark);
 /* @kind is LINK_STOPPED with the signal, or LINK_ENDED with the wait status. */
 void streams_tell_deputy(struct streams *s, enum link_kind kind, int arg);

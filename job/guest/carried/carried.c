@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
+#include <sys/epoll.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <utlist.h>
@@ -15,6 +16,7 @@
 #include "common/number.h"
 #include "common/system/cgroup.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/turns.h"
 #include "job/link/pull_cause.h"
 #include "policy/family/talk.h"
 
@@ -200,6 +202,8 @@ int carried_add(struct carried *c, const struct carried_entry *model,
 						      .talk = &c->talk,
 						      .cgroup = c->copy->cgroup,
 						      .arg = c};
+	if (is_connection(e) && turns_watch(s->fd, EPOLLIN, (struct turn){LINK_CONTROL, model->id}))
+		fail(c, "its node cannot watch more sockets");
 	/* Standard output rather precedes the end of a lock, as in a pipe. */
 	if (model->mode == CARRIED_OWN)
 		e->public.flow.before_output = before_output;
@@ -289,14 +293,40 @@ static void serve_entries(struct carried *c, enum flow_pace pace)
 	}
 }
 
+void carried_take_turn(struct carried *c, uint32_t id)
+{
+	struct entry *e = (struct entry *)carried_find(c, id);
+
+	if (!e || c->has_failed)
+		return;
+	e->is_due = e->public.flow.has_turn = true;
+	serve_entries(c, FLOW_AS_USUAL);
+	look_soon(c);
+}
+
 void carried_flush(struct carried *c)
 {
 	struct entry *e;
 
-	DL_FOREACH (c->entries, e)
-		e->is_due |= is_connection(e) && (socket_flow_needs_looks(&e->public.flow) ||
-						  fd_poll(e->public.stand_in.fd, POLLIN, 0));
+	DL_FOREACH (c->entries, e) {
+		struct socket_flow *f = &e->public.flow;
+
+		f->has_turn |= is_connection(e) && fd_poll(e->public.stand_in.fd, POLLIN, 0);
+		e->is_due |= f->has_turn || socket_flow_needs_looks(f);
+	}
 	serve_entries(c, FLOW_AS_USUAL);
+}
+
+bool carried_has_output(const struct carried *c)
+{
+	const struct entry *e;
+
+	DL_FOREACH (c->entries, e)
+		if (is_connection(e) &&
+		    (!lane_has_reached(c->lane, e->public.flow.output_mark) ||
+		     (!e->public.flow.has_read_all && fd_poll(e->public.stand_in.fd, POLLIN, 0))))
+			return true;
+	return false;
 }
 
 void carried_ask(struct carried *c, struct lane_record request, carried_result_fn *done, void *arg)
