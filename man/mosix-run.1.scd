@@ -237,8 +237,8 @@ and free memory.
 ## Unusual programs
 
 *--read-ahead*
-	Take up to 256 KiB from the job's input before the job reads them. Use this if several processes read
-	one input at the same time. Bytes that the job does not read are lost, and a file appears as a pipe.
+	Take up to 256 KiB from the job's input before the job reads them. That is faster if other processes
+	have the same input open. Bytes that the job does not read are lost, and a file appears as a pipe.
 
 *--pipe-output*
 	Give the job a pipe even if standard output or error is a file; *--checkpoint-every* implies this.
@@ -340,9 +340,10 @@ ones can run in such gaps.
 # DESCRIPTORS
 
 Pipes and redirections work as usual, and no byte is lost or doubled when the job moves. The job consumes
-only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. If another process reads the same
-input at the same time, use *--read-ahead*. Without it, *mosix-run* fails when it notices the other reader; it cannot
-notice one if all bytes of the input are the same.
+only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. Several jobs and other
+processes can read one pipe or file at the same time; each *read*(2) of a job then waits for its home. That covers
+standard input and the inherited numbers. If a job reads in another way, as through _/dev/stdin_, or shares a socket,
+*mosix-run* fails when it notices that bytes were read twice.
 
 A file stays a file on every node. The job may share an output file with other programs, as after *2>&1* or in
 *{ a & mosix-run b; } >log*. Each of its writes then stays whole, and goes to the shared offset. Away from home, such a

@@ -184,7 +184,7 @@ static enum resource find_tie(const struct look *l, struct holding *h, const cha
 		return RESOURCE_NONE;
 	if (path_is_within(name, "/proc") || (*name != '/' && strstr(name, "pidfd")))
 		return is_own_memory(h, name) ? RESOURCE_NONE : RESOURCE_PROCESS_FILE;
-	if (flags & (O_ASYNC | O_DIRECT))
+	if (flags & O_DIRECT || (flags & O_ASYNC && !S_ISREG(st.stx_mode)))
 		return RESOURCE_SPECIAL_IO;
 	if (holding_is(h, "anon_inode:") || S_ISREG(st.stx_mode) || S_ISDIR(st.stx_mode))
 		return RESOURCE_NONE;

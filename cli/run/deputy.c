@@ -17,6 +17,7 @@
 #include "cli/run/deputy/carrier.h"
 #include "cli/run/deputy/child_job.h"
 #include "cli/run/deputy/descriptors.h"
+#include "cli/run/deputy/relayed_output.h"
 #include "cli/run/deputy/start.h"
 #include "cli/run/family/proxy.h"
 #include "cli/run/user/signal_bit.h"
@@ -252,6 +253,34 @@ static int kill_for_job(struct deputy *d, uint32_t pid, int sig)
 										      : 0;
 }
 
+static int64_t make_call(struct deputy *d, enum link_call call, const uint64_t *args)
+{
+	const unsigned int stream =
+		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
+
+	if (call == LINK_CALL_CLAIM)
+		return inputs_claim(d->inputs, args);
+	if (call <= LINK_CALL_POLL || call == LINK_CALL_OPEN)
+		return d->child_job ? child_job_call(d->child_job, call, args) : -EBADF;
+	return relayed_output_call(stream,
+				   link_is_input(stream) ? inputs_fd(d->inputs, stream)
+							 : outputs_fd(d->outputs, stream),
+				   call, args);
+}
+
+static int answer_call(struct deputy *d, const struct link_frame *f)
+{
+	const uint64_t args[LINK_CALL_WORDS] = {le_get64(f->data), le_get64(f->data + 8),
+						le_get64(f->data + 16)};
+	uint8_t result[sizeof(int64_t)];
+
+	le_put(result, (uint64_t)make_call(d, f->arg, args), sizeof(result));
+	if (f->arg != LINK_CALL_POST &&
+	    endpoint_control_put(d->ep, LINK_RESULT, 0, result, sizeof(result)) < 0)
+		return -ENOBUFS;
+	return 0;
+}
+
 static void give_back_inputs(struct deputy *d)
 {
 	const struct job_news *news = home_news(d->home);
@@ -288,10 +317,10 @@ static void obey(struct deputy *d, const struct link_frame *f)
 		outputs_note_flush(d->outputs, f->arg, le_get64(f->data));
 	else if (kind == LINK_KEYS)
 		terminal_note_unread(d->terminal, f);
+	else if (kind == LINK_CALL)
+		check(d, answer_call(d, f));
 	else if (d->child_job)
 		check(d, child_job_obey(d->child_job, f));
-	else if (kind == LINK_CALL)
-		check(d, outputs_answer_call(d->outputs, f));
 	endpoint_control_done(d->ep);
 
 	if (kind == LINK_STOPPED && !has_ended) {

@@ -251,7 +251,7 @@ bool proc_fds_next(struct proc_fds *f)
 
 bool proc_fds_is(const struct proc_fds *f, const char *target)
 {
-	char link[64];
+	char link[PATH_MAX];
 	const ssize_t n = readlinkat(f->dir, f->name, link, sizeof(link));
 
 	return n == (ssize_t)strlen(target) && memcmp(link, target, (size_t)n) == 0;

@@ -200,8 +200,9 @@ static enum carried_mode judge_file(struct search *s, struct holding *h, const s
 	const uint64_t flags = info ? number_after(info, "\nflags:", 8) : 0;
 	const bool is_locked = info && strstr(info, "\nlock:");
 
-	if (!info || flags & (O_ASYNC | O_PATH) || strstr(info, " POSIX ") ||
-	    strstr(info, " LEASE ") || (is_split && is_left_to_plan(h, st, info)))
+	if (!info || flags & O_PATH || (flags & O_ASYNC && !S_ISREG(st->stx_mode)) ||
+	    strstr(info, " POSIX ") || strstr(info, " LEASE ") ||
+	    (is_split && is_left_to_plan(h, st, info)))
 		return STAYS_IN_JOB;
 	if (S_ISREG(st->stx_mode) && st->stx_nlink && flags & O_APPEND && !is_locked)
 		return STAYS_IN_JOB;

@@ -55,6 +55,7 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 	    (d->has_path && !has_valid_path(d)) ||
 	    (d->lends_file && (!is_stream(d) || link_is_input(d->source) || d->has_path)) ||
 	    (d->on_demand && (!s->automatic || !is_stream(d) || !link_is_input(d->source))) ||
+	    (d->is_claimed && (s->automatic || !is_stream(d) || !link_is_input(d->source))) ||
 	    (index && d->number <= s->descriptors[index - 1]->number))
 		return false;
 	if (is_carried(d) || d->carried_mode)

@@ -3,6 +3,7 @@
 #include "job/guest/streams.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -636,6 +637,26 @@ int streams_want(struct streams *s, unsigned int stream, uint32_t count)
 uint64_t streams_input_total(const struct streams *s, unsigned int stream)
 {
 	return endpoint_delivered_total(s->ep, stream);
+}
+
+uint64_t streams_input_position(const struct streams *s, unsigned int stream)
+{
+	const uint64_t total = streams_input_total(s, stream);
+
+	return total - MIN(total, stdio_unread(&s->stdio, stream));
+}
+
+bool streams_drop_input(struct streams *s, unsigned int stream, uint64_t position)
+{
+	_cleanup_fd_ int reader = fd_reopen(s->stdio.pipes[stream], O_RDONLY | O_NONBLOCK);
+	static uint8_t buf[READ_SIZE];
+
+	for (uint64_t at; (at = streams_input_position(s, stream)) < position;) {
+		if (read(reader, buf, MIN(position - at, sizeof(buf))) <= 0)
+			return false;
+		write_input(s, stream);
+	}
+	return true;
 }
 
 bool streams_is_wanted(const struct streams *s, unsigned int stream)

@@ -77,6 +77,10 @@ int streams_want(struct streams *s, unsigned int stream, uint32_t count);
 bool streams_is_wanted(const struct streams *s, unsigned int stream);
 /* Returns how many bytes of that input the job has been given. */
 uint64_t streams_input_total(const struct streams *s, unsigned int stream);
+/* Returns how many of those it has read. */
+uint64_t streams_input_position(const struct streams *s, unsigned int stream);
+/* Takes the input before that @position away again. Returns false if it cannot. */
+bool streams_drop_input(struct streams *s, unsigned int stream, uint64_t position);
 /* Returns the link_output_bit() of each input of which the deputy has taken nothing too much. */
 uint64_t streams_find_settled(const struct streams *s);
 /* Takes that result over from the source of a move. */

@@ -186,6 +186,14 @@ uint64_t endpoint_put_total(const struct endpoint *ep, unsigned int stream)
 	return o->base + o->queue.len;
 }
 
+const uint8_t *endpoint_put_bytes(const struct endpoint *ep, unsigned int stream, uint64_t offset)
+{
+	const struct sender *o = sender_of(ep, stream);
+
+	assert(offset >= o->base && offset - o->base < o->queue.len);
+	return fifo_data(&o->queue) + (offset - o->base);
+}
+
 uint64_t endpoint_taken(const struct endpoint *ep, unsigned int stream)
 {
 	const struct sender *o = sender_of(ep, stream);

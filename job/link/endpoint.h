@@ -106,6 +106,8 @@ int endpoint_put_write(struct endpoint *ep, unsigned int stream, const void *dat
 void endpoint_hurry(struct endpoint *ep);
 void endpoint_put_eof(struct endpoint *ep, unsigned int stream);
 uint64_t endpoint_put_total(const struct endpoint *ep, unsigned int stream);
+/* Returns the bytes from @offset on, which must be unacknowledged and below the total. */
+const uint8_t *endpoint_put_bytes(const struct endpoint *ep, unsigned int stream, uint64_t offset);
 /* True if the peer sent BROKEN. The owner then closes its read end, so that the writer notices. */
 bool endpoint_is_broken(const struct endpoint *ep, unsigned int stream);
 /* True if all data and the EOF were delivered at the other side, or the stream is broken. */

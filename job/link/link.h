@@ -185,8 +185,14 @@ enum link_call {
 	LINK_CALL_CHMOD,
 	LINK_CALL_CHOWN, /* user and group, or UINT32_MAX */
 	LINK_CALL_TOUCH, /* seconds and nanoseconds of the modification, as for futimens() */
+	/*
+	 * A claim (job/guest/tether/claims.h): the stream, the length of a read, and the job's
+	 * position. For lseek(), the first word has 1 + whence too, and the second is the offset.
+	 */
+	LINK_CALL_CLAIM,
 };
 
+#define LINK_WHENCE_SHIFT 8
 #define LINK_MODE_SHIFT 51
 #define LINK_SIZE_MASK ((INT64_C(1) << LINK_MODE_SHIFT) - 1)
 #define LINK_AT_OFFSET UINT64_MAX        /* that of the open file, as for write() */

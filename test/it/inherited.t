@@ -114,14 +114,51 @@ whole_writes() {
 }
 try "small writes that wait for a slow reader stay whole in a move" whole_writes
 
+# takes_turns SOURCE: SOURCE gives the lines from 1 to 9 to the command that follows it.
+takes_turns() {
+	assert_eq "$(script <<-SH
+		seq 9 >list
+		$1 { mosix-run -n n2 sh -c "read x; echo \\\$x; \$waits; read x; echo \\\$x" <&0 &
+			await ready; read -r x; echo "\$x"; move \$! n1; : >go; wait \$!; cat; } ${2:-} | xargs
+	SH
+	)" '1 2 3 4 5 6 7 8 9'
+}
+try "a job and another process take turns at one open file" takes_turns '' '<list'
+try "and at one pipe" takes_turns 'cat list |'
+
+# The records of each worker are in order, and together they are the input.
+workers() {
+	assert_eq "$(script <<-SH
+		seq 1000000 1020000 >list
+		work() {
+			for n in 1 2 2; do mosix-run -n n\$n dd bs=64 status=none of=\$((++i)).part <&0 & ((++i)); done
+			dd bs=8 status=none of=0.part; wait
+		}
+		$1
+		for part in *.part; do sort -c \$part; done; sort *.part | cmp - list && echo whole
+	SH
+	)" whole
+}
+try "workers divide a file among them without a lock" workers 'work <list'
+try "and a pipe that a slow writer fills" workers 'dd bs=8 status=none <list | work'
+
+shared_restore() {
+	assert_eq "$(script <<-'SH'
+		seq 9 | { mosix-run -n n2 sh -c "read x; $waits; cat" <&0 >first & await ready; save $! saved; kill $!; wait; }
+		: >go; seq 9 | mosix-run --restore saved 2>/dev/null | xargs
+	SH
+	)" '2 3 4 5 6 7 8 9'
+}
+try "a restore skips what a job has claimed" shared_restore
+
 shared_file() {
 	assert_match "$(script <<-'SH'
 		seq 9 >list
-		{ mosix-run sh -c "$waits; read x" <&0 & await ready; read -r x; : >go; wait $! || echo $?; } <list
+		{ mosix-run bash -c "exec 5<&0; $waits; read -u 5 x" <&0 & await ready; read -r x; : >go; wait $! || echo $?; } <list
 	SH
 	)" 'another process has read too; if they are to share a file at the same time.*125$'
 }
-try "the user is told if a job and another process read one open file at once" shared_file
+try "the user is told if the job has read the same bytes through a duplicate" shared_file
 
 checkpoint() {
 	assert_eq "$(script <<-'SH'

@@ -153,7 +153,7 @@ static const struct argp_option options[] = {
 
 	{NULL, 0, NULL, 0, "Unusual programs:", RARE},
 	{"read-ahead", OPT_READ_AHEAD, NULL, 0,
-	 "take input before the job reads it; for jobs that read one pipe or file at once", 0},
+	 "take input before the job reads it, which is faster if others have it open", 0},
 	{"pipe-output", OPT_PIPE_OUTPUT, NULL, 0,
 	 "give the job a pipe even if standard output is a file", 0},
 	{"close-fds", OPT_CLOSE_FDS, NULL, 0, "give the job no descriptors above 2", 0},

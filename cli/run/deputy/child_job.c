@@ -8,7 +8,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/run/deputy/relayed_output.h"
 #include "cli/run/family/proxy.h"
 #include "cli/run/family/semaphores.h"
 #include "common/clock.h"
@@ -169,40 +168,20 @@ static int open_semaphore(struct child_job *c, const char name[FAR_NAME_BYTES])
 	return r;
 }
 
-static int64_t call_stream(const struct child_job *c, enum link_call call, const uint64_t *args,
-			   int ms)
+int64_t child_job_call(struct child_job *c, enum link_call call,
+		       const uint64_t args[LINK_CALL_WORDS])
 {
-	const unsigned int stream =
-		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
-	const int fd = outputs_has(c->parts.outputs, stream) ? outputs_fd(c->parts.outputs, stream)
-							     : inputs_fd(c->parts.inputs, stream);
+	const int ms = (int)MIN(args[1], FAR_WAIT_MS);
 	int r;
 
-	if (call != LINK_CALL_POLL || fd < 0)
-		return relayed_output_call(stream, fd, call, args);
-	r = fd_poll(fd, POLLIN, ms);
-	return r || !ms ? r : -FAR_AGAIN;
-}
-
-static int make_call(struct child_job *c, enum link_call call, const uint8_t *body)
-{
-	const uint64_t args[LINK_CALL_WORDS] = {le_get64(body), le_get64(body + 8),
-						le_get64(body + 16)};
-	const int ms = (int)MIN(args[1], FAR_WAIT_MS);
-	int64_t r;
-	uint8_t result[sizeof(r)];
-
 	if (call == LINK_CALL_OPEN)
-		r = open_semaphore(c, (const char *)body);
-	else if (call < LINK_CALL_POLL)
-		r = call_semaphore(c, call, args, ms);
-	else
-		r = call_stream(c, call, args, ms);
-	le_put(result, (uint64_t)r, sizeof(result));
-	if (call != LINK_CALL_POST &&
-	    endpoint_control_put(c->parts.ep, LINK_RESULT, 0, result, sizeof(result)) < 0)
-		return -ENOBUFS;
-	return 0;
+		return open_semaphore(c, (const char *)args);
+	if (call != LINK_CALL_POLL)
+		return call_semaphore(c, call, args, ms);
+	if (args[0] >= LINK_STREAM_END || inputs_fd(c->parts.inputs, (unsigned int)args[0]) < 0)
+		return -EBADF;
+	r = fd_poll(inputs_fd(c->parts.inputs, (unsigned int)args[0]), POLLIN, ms);
+	return r || !ms ? r : -FAR_AGAIN;
 }
 
 int child_job_obey(struct child_job *c, const struct link_frame *f)
@@ -217,8 +196,6 @@ int child_job_obey(struct child_job *c, const struct link_frame *f)
 	else if (f->kind == LINK_WANT)
 		return inputs_demand(c->parts.inputs, f->arg, le_get64(f->data),
 				     le_get32(f->data + sizeof(uint64_t)));
-	else if (f->kind == LINK_CALL)
-		return make_call(c, f->arg, f->data);
 	return 0;
 }
 

@@ -39,6 +39,9 @@ void child_job_post(struct child_job *c);
  * messages. Returns 0, -ENOBUFS, or an error of inputs_demand().
  */
 int child_job_obey(struct child_job *c, const struct link_frame *f);
+/* Makes a call of mosix-far.so, and returns its result. */
+int64_t child_job_call(struct child_job *c, enum link_call call,
+		       const uint64_t args[LINK_CALL_WORDS]);
 /*
  * Handles LINK_ORPHANS: forks an heir, which serves the rest of the job. Returns true in the former
  * deputy, which must now end as the job's first process did.

@@ -21,6 +21,7 @@ int descriptors_find(struct user_descriptors *ud, const struct run_opts *o,
 					 .reopen_input = !o->read_ahead,
 					 .reopen_output = !o->pipe_output && !o->checkpoint_every,
 					 .reopen_mixed = o->spread,
+					 .claims = !o->automatic && !o->read_ahead && !o->no_tether,
 					 .above_2 = !o->close_fds,
 					 .automatic = o->automatic,
 					 .has_queues = o->automatic && o->automatic->is_worker};

@@ -4,14 +4,20 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdbit.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/run/user/input_peek.h"
+#include "cli/run/user/open_file.h"
 #include "common/fd.h"
 
 #define READ_SIZE (128u << 10)
+#define CLAIM_MAX (64u << 10) /* bytes; the job's pipe holds no more */
+#define FIRST_LOOK_CLAIMS 16  /* we look for the other readers again at each doubling */
 /* Home holds input back now and then (daemon/home/deputy/input_relay.h), and has room for this
  * much. */
 #define SHARED_WINDOW (2 * (size_t)LINK_WINDOW)
@@ -24,12 +30,17 @@ struct input {
 	bool ended;
 	bool is_unused; /* see Descriptor.unused */
 	bool on_demand;
-	uint64_t demanded; /* bytes that were read on demand */
-	uint32_t wanted;   /* bytes of the next read, if it is on demand */
+	uint64_t demanded; /* up to there the job has real bytes, and then copies */
+	uint32_t wanted;   /* bytes of the next read, which the job has demanded or claimed */
+	bool is_claimed;   /* see Descriptor.is_claimed */
+	bool was_short;    /* the last such read, so the job's read() would take copies too */
+	uint64_t claims;
 	/* The job may have opened the file itself, so the deputy leaves its offset alone. */
 	bool is_reopened;
 	bool has_offset; /* the job has opened it, and has left it at @offset */
 	off_t offset;
+	off_t followed;    /* the job's offset, as far as we have moved the user's file for it */
+	off_t asked, told; /* its position at the last claim, and our answer */
 };
 
 struct inputs {
@@ -87,6 +98,10 @@ void inputs_add(struct inputs *all, const Mosix__Descriptor *from)
 	}
 	in->is_reopened = from->has_path;
 	in->is_unused = from->unused;
+	in->is_claimed = from->is_claimed && (in->peek || in->is_reopened);
+	if (from->has_path)
+		in->from->start_offset = (off_t)from->offset;
+	in->followed = in->asked = in->told = in->from->start_offset;
 	if (from->on_demand) {
 		in->peek = input_peek_free(in->peek);
 		in->on_demand = true;
@@ -124,6 +139,7 @@ int inputs_demand(struct inputs *all, unsigned int stream, uint64_t offset, uint
 		return 0;
 	if (count == LINK_WANT_ALL) {
 		in->on_demand = false;
+		in->wanted = 0;
 		in->peek = input_peek_new(in->from->fd);
 	} else if (offset == in->read) {
 		in->wanted = count;
@@ -152,19 +168,23 @@ static void say_doubled(struct inputs *all, const char *kind)
 		  all->opts->automatic ? "do not use --spread" : "use mosix-run --read-ahead");
 }
 
-static void settle(struct inputs *all, unsigned int stream)
+static void settle_up_to(struct inputs *all, unsigned int stream, uint64_t taken)
 {
 	struct input *in = &all->by_stream[stream];
 
-	if (!in->peek ||
-	    input_peek_remove(in->peek,
-			      MAX(endpoint_taken(all->ep, stream), in->demanded) - in->demanded))
+	if (!in->peek || input_peek_remove(in->peek, MAX(taken, in->demanded) - in->demanded))
 		return;
 	in->peek = input_peek_free(in->peek);
 	/* Nobody knows where the copied bytes end now, so more input could double more. */
 	endpoint_put_eof(all->ep, stream);
 	end_input(all, stream);
 	say_doubled(all, "pipe");
+}
+
+static void settle(struct inputs *all, unsigned int stream)
+{
+	if (all->by_stream[stream].peek)
+		settle_up_to(all, stream, endpoint_taken(all->ep, stream));
 }
 
 void inputs_settle(struct inputs *all)
@@ -177,9 +197,12 @@ static size_t input_room(const struct inputs *all, unsigned int stream)
 {
 	const size_t space = endpoint_space(all->ep, stream);
 	const size_t window = MIN(SHARED_WINDOW / all->count, LINK_WINDOW);
+	const struct input *in = &all->by_stream[stream];
 
-	if (all->by_stream[stream].on_demand)
-		return MIN(space, all->by_stream[stream].wanted);
+	if (in->on_demand || in->wanted)
+		return MIN(space, in->wanted);
+	if (in->was_short && endpoint_taken(all->ep, stream) < in->demanded)
+		return 0;
 	return space > LINK_WINDOW - window ? space - (LINK_WINDOW - window) : 0;
 }
 
@@ -200,7 +223,7 @@ int inputs_want(struct inputs *all, unsigned int stream, bool job_has_ended)
 	/* Most likely the job has the file itself, and its guest is about to say so. */
 	if (in->is_reopened && !endpoint_is_synced(all->ep))
 		return -1;
-	return in->peek ? input_peek_fd(in->peek) : in->from->io_fd;
+	return in->peek && !in->wanted ? input_peek_fd(in->peek) : in->from->io_fd;
 }
 
 int inputs_read(struct inputs *all, unsigned int stream)
@@ -210,7 +233,7 @@ int inputs_read(struct inputs *all, unsigned int stream)
 	const size_t len = MIN(input_room(all, stream), sizeof(buf));
 	ssize_t n;
 
-	if (in->peek)
+	if (in->peek && !in->wanted)
 		n = input_peek_read(in->peek, buf, len);
 	else if (in->is_reopened)
 		n = pread(in->from->fd, buf, len, in->from->start_offset + (off_t)in->read);
@@ -220,7 +243,8 @@ int inputs_read(struct inputs *all, unsigned int stream)
 		return 0;
 	if (n > 0) {
 		in->read += (uint64_t)n;
-		in->demanded += in->on_demand ? (uint64_t)n : 0;
+		in->demanded = in->wanted ? in->read : in->demanded;
+		in->was_short = in->is_claimed && (size_t)n < in->wanted;
 		in->wanted = 0;
 		return endpoint_put(all->ep, stream, buf, (size_t)n);
 	}
@@ -277,18 +301,121 @@ void inputs_note_offset(struct inputs *all, unsigned int stream, uint64_t offset
 	all->by_stream[stream].offset = (off_t)offset;
 }
 
-/* Moves the user's file, which we have not moved so far, to where the job has left it. */
-static void follow_job(struct inputs *all, const struct input *in, uint64_t taken)
+/* Moves the user's file to where the job has come by itself. */
+static void follow_job(struct inputs *all, struct input *in, off_t offset)
 {
-	const off_t start = in->from->start_offset;
-	const off_t end = in->has_offset ? in->offset : start + (off_t)taken;
+	/* A job that still stands where it has asked has not made its last call. */
+	const off_t end = offset == in->asked && offset != in->followed ? in->told : offset;
 
-	if (end == start)
+	if (end == in->followed)
 		return;
-	if (lseek(in->from->fd, 0, SEEK_CUR) == start)
+	if (lseek(in->from->fd, 0, SEEK_CUR) == in->followed)
 		lseek(in->from->fd, end, SEEK_SET);
 	else
 		say_doubled(all, "file");
+	in->followed = end;
+}
+
+/* One relative seek is as indivisible as a read, and tells where it has begun. */
+static off_t claim_from_file(struct inputs *all, struct input *in, int whence, uint64_t argument,
+			     off_t position)
+{
+	const int fd = in->from->fd;
+	const bool reads = whence < 0;
+	off_t step = (off_t)argument, end;
+	struct stat st = {};
+
+	follow_job(all, in, position);
+	in->asked = position;
+	in->told = lseek(fd, 0, SEEK_CUR);
+	if (reads) {
+		(void)fstat(fd, &st);
+		step = (off_t)MIN(argument, (uint64_t)MAX(st.st_size - in->told, 0));
+		whence = SEEK_CUR;
+	}
+	end = lseek(fd, step, whence);
+	if (end >= 0 && whence == SEEK_CUR)
+		in->told = end - step;
+	/* Another reader has come first, and has left less. */
+	if (reads && end > st.st_size) {
+		step = MIN(end - st.st_size, step);
+		lseek(fd, -step, SEEK_CUR);
+		end -= step;
+	}
+	in->followed = end < 0 ? in->told : end;
+	return in->told;
+}
+
+/*
+ * Returns where the job's read() finds the @count @bytes that a read of @len has got; else the end
+ * of its copies. Those may lack a part at their end, unless the stream has ended.
+ */
+static uint64_t find_in_copies(const struct inputs *all, unsigned int stream, uint64_t position,
+			       const uint8_t *bytes, size_t count, size_t len)
+{
+	const struct input *in = &all->by_stream[stream];
+	const uint8_t *copies, *found;
+	size_t left;
+
+	/* A short read must take the last bytes. */
+	if (count < len)
+		position = MAX(position, in->read - MIN(count, in->read));
+	left = in->read - position;
+	if (!left)
+		return position;
+	copies = endpoint_put_bytes(all->ep, stream, position);
+	if (!in->ended)
+		return memcmp(copies, bytes, MIN(count, left)) ? in->read : position;
+	found = memmem(copies, left, bytes, count);
+	return found ? position + (uint64_t)(found - copies) : in->read;
+}
+
+static int64_t claim_from_pipe(struct inputs *all, unsigned int stream, size_t len,
+			       uint64_t position)
+{
+	struct input *in = &all->by_stream[stream];
+	static uint8_t buf[CLAIM_MAX];
+	size_t count, copied;
+	ssize_t n = -EAGAIN;
+
+	position = MIN(MAX(position, endpoint_taken(all->ep, stream)), in->read);
+	settle_up_to(all, stream, position);
+	if (!in->peek || endpoint_is_broken(all->ep, stream) || position < in->demanded)
+		return (int64_t)position;
+	while (n == -EAGAIN && fd_poll(in->from->io_fd, POLLIN, 0))
+		n = ufd_read(in->from, buf, len);
+	count = (size_t)MAX(n, 0);
+	position = find_in_copies(all, stream, position, buf, count, len);
+	copied = MIN(count, in->read - position);
+	input_peek_restart(in->peek, in->read - position - copied);
+	if (copied < count &&
+	    (in->ended || endpoint_put(all->ep, stream, buf + copied, count - copied) < 0)) {
+		all->has_failed = true;
+		voice_say(all->voice, "the job misses input that has come after the end of a pipe");
+		count = copied;
+	}
+	in->read += count - copied;
+	in->demanded = position + count;
+	in->was_short = count < len;
+	in->wanted = n > 0 ? 0 : (uint32_t)len;
+	return (int64_t)position;
+}
+
+int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
+{
+	const unsigned int stream = (uint8_t)args[0];
+	struct input *in = &all->by_stream[stream < LINK_STREAM_END ? stream : LINK_CONTROL];
+	int64_t position;
+
+	if (!in->is_claimed)
+		return -EBADF;
+	position = in->is_reopened
+			   ? claim_from_file(all, in, (int)(args[0] >> LINK_WHENCE_SHIFT) - 1,
+					     args[1], (off_t)args[2])
+			   : claim_from_pipe(all, stream, MIN(args[1], CLAIM_MAX), args[2]);
+	if (++in->claims >= FIRST_LOOK_CLAIMS && stdc_has_single_bit(in->claims))
+		in->is_claimed = open_file_has_rival(in->from->fd);
+	return position;
 }
 
 /* A job that a signal has killed could as well have read those bytes just before. */
@@ -300,18 +427,22 @@ static void check_demanded(struct inputs *all, const struct input *in, uint64_t 
 	all->has_failed = true;
 	voice_say(all->voice,
 		  "the job has asked for input from a shared pipe but has not read it, so other "
-		  "readers miss it; do not use --spread for this command");
+		  "readers miss it%s",
+		  all->opts->automatic ? "; do not use --spread for this command" : "");
 }
 
 void inputs_give_back(struct inputs *all, bool has_exited, bool is_heir)
 {
 	for (unsigned int s = 0; s < endpoint_stream_end(all->ep); s++) {
-		const struct input *in = &all->by_stream[s];
+		struct input *in = &all->by_stream[s];
 
 		if (in->demanded || in->on_demand)
 			check_demanded(all, in, endpoint_taken(all->ep, s), has_exited);
 		else if (in->is_reopened && !is_heir)
-			follow_job(all, in, endpoint_taken(all->ep, s));
+			follow_job(all, in,
+				   in->has_offset ? in->offset
+						  : in->from->start_offset +
+							    (off_t)endpoint_taken(all->ep, s));
 		else if (in->from)
 			ufd_give_back(in->from, (off_t)in->read, (off_t)endpoint_taken(all->ep, s));
 	}

@@ -87,11 +87,6 @@ void outputs_begin(struct outputs *o)
 			relayed_output_begin(s, o->to[s]->fd);
 }
 
-bool outputs_has(const struct outputs *o, unsigned int stream)
-{
-	return o->to[stream];
-}
-
 int outputs_fd(const struct outputs *o, unsigned int stream)
 {
 	return o->to[stream] ? o->to[stream]->fd : -1;
@@ -382,21 +377,6 @@ bool outputs_can_catch_up(struct outputs *o)
 		    (!pending_output(o, s) || fd_poll(outputs_want(o, s).fd, POLLOUT, 0)))
 			return true;
 	return false;
-}
-
-int outputs_answer_call(struct outputs *o, const struct link_frame *f)
-{
-	const uint64_t args[LINK_CALL_WORDS] = {le_get64(f->data), le_get64(f->data + 8),
-						le_get64(f->data + 16)};
-	const unsigned int stream =
-		args[0] < LINK_STREAM_END ? (unsigned int)args[0] : LINK_CONTROL;
-	uint8_t result[sizeof(int64_t)];
-
-	le_put(result, (uint64_t)relayed_output_call(stream, outputs_fd(o, stream), f->arg, args),
-	       sizeof(result));
-	if (endpoint_control_put(o->ep, LINK_RESULT, 0, result, sizeof(result)) < 0)
-		return -ENOBUFS;
-	return 0;
 }
 
 /* --------------------------------------------------- a file that the job has opened itself */

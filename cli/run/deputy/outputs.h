@@ -26,7 +26,6 @@ void outputs_add(struct outputs *o, const Mosix__Descriptor *from);
 /* Call it when all are added. */
 void outputs_begin(struct outputs *o);
 
-bool outputs_has(const struct outputs *o, unsigned int stream);
 /* Returns the user's descriptor, or -1 if @stream is no output, is closed, or is the terminal. */
 int outputs_fd(const struct outputs *o, unsigned int stream);
 /* Returns how many bytes were written to all outputs. */
@@ -58,9 +57,6 @@ const uint64_t *outputs_flushed(const struct outputs *o);
 bool outputs_is_behind(const struct outputs *o, unsigned int stream, const uint64_t *offsets);
 /* Returns true if some output is behind its LINK_FLUSH, and does not wait for its reader. */
 bool outputs_can_catch_up(struct outputs *o);
-
-/* Makes the LINK_CALL @f of a job that is no child. Returns 0 or -ENOBUFS. */
-int outputs_answer_call(struct outputs *o, const struct link_frame *f);
 
 /* Handles LINK_OFFSET for standard output. */
 void outputs_note_offset(struct outputs *o, uint64_t offset);

@@ -82,9 +82,9 @@ static bool is_only_inherited(int fd, const struct stat *st)
 	char first = '/';
 
 	(void)!readlink(fd_link(fd).s, &first, 1);
-	if (flags & (O_ASYNC | O_PATH) || S_ISDIR(st->st_mode) || user_io_is_null(st) ||
-	    isatty(fd) || (S_ISFIFO(st->st_mode) && (first != '/' || access == O_WRONLY)) ||
-	    has_own_lock(fd))
+	if (flags & O_PATH || (flags & O_ASYNC && !S_ISREG(st->st_mode)) || S_ISDIR(st->st_mode) ||
+	    user_io_is_null(st) || isatty(fd) ||
+	    (S_ISFIFO(st->st_mode) && (first != '/' || access == O_WRONLY)) || has_own_lock(fd))
 		return false;
 	if (access == O_RDONLY && !open_file_is_locked(fd))
 		path = open_file_path(fd);

@@ -189,7 +189,9 @@ ssize_t input_peek_read(struct input_peek *p, void *buf, size_t len)
 		if (size > fcntl(p->copy[1], F_GETPIPE_SZ))
 			p->caught_up = fcntl(p->copy[1], F_SETPIPE_SZ, size) < 0;
 	}
-	return ended && waiting == p->copied ? 0 : -EAGAIN;
+	/* After a theft, new bytes may have taken the place of the copied ones. */
+	p->stolen |= ended && !is_untouched(p);
+	return ended && !p->stolen && waiting == p->copied ? 0 : -EAGAIN;
 }
 
 bool input_peek_remove(struct input_peek *p, uint64_t total)
@@ -208,4 +210,12 @@ bool input_peek_remove(struct input_peek *p, uint64_t total)
 	p->caught_up = false;
 	note_head(p);
 	return true;
+}
+
+void input_peek_restart(struct input_peek *p, size_t copied)
+{
+	p->removed = 0;
+	p->copied = copied;
+	p->caught_up = p->stolen = false;
+	note_head(p);
 }

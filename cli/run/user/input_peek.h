@@ -30,5 +30,7 @@ ssize_t input_peek_read(struct input_peek *p, void *buf, size_t len);
  * has taken them; the caller must then stop using @p.
  */
 bool input_peek_remove(struct input_peek *p, uint64_t total);
+/* Counts from 0 again, after the caller has read the input itself. The job keeps @copied bytes. */
+void input_peek_restart(struct input_peek *p, size_t copied);
 
 #endif

@@ -56,11 +56,29 @@ bool open_file_appends_alike(int a, int b)
 	       is_same_inode(&sa, &sb) && fcntl(a, F_GETFL) & fcntl(b, F_GETFL) & O_APPEND;
 }
 
-/* Among the processes that we may not look at, only a caller is likely to have the file. */
+static bool reads_pipe(pid_t pid, int fd)
+{
+	_cleanup_(proc_fds_done) struct proc_fds f = {0};
+	char name[PATH_MAX] = "";
+	struct stat link;
+
+	(void)!readlink(fd_link(fd).s, name, sizeof(name) - 1);
+	(void)proc_fds_open(&f, pid);
+	while (proc_fds_next(&f))
+		if (proc_fds_is(&f, name) &&
+		    fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    link.st_mode & S_IRUSR)
+			return true;
+	return false;
+}
+
+/* Among the processes that we may not look at, only a caller is likely to have a file. */
 static bool may_have(pid_t pid, int fd, bool is_caller)
 {
 	_cleanup_(proc_fds_done) struct proc_fds f = {0};
 
+	if (fcntl(fd, F_GETPIPE_SZ) >= 0)
+		return reads_pipe(pid, fd);
 	if (proc_fds_open(&f, pid) < 0)
 		return is_caller;
 	while (proc_fds_next(&f)) {
@@ -104,38 +122,15 @@ enum file_sharers open_file_sharers(int fd)
 	return count > 1 ? SHARERS_WAITING : SHARERS_NONE;
 }
 
-static bool reads_pipe(pid_t pid, const char *name)
-{
-	_cleanup_(proc_fds_done) struct proc_fds f = {0};
-	struct stat link;
-
-	(void)proc_fds_open(&f, pid);
-	while (proc_fds_next(&f))
-		if (proc_fds_is(&f, name) &&
-		    fstatat(f.dir, f.name, &link, AT_SYMLINK_NOFOLLOW) == 0 &&
-		    link.st_mode & S_IRUSR)
-			return true;
-	return false;
-}
-
 bool open_file_has_other_reader(int fd)
 {
-	_cleanup_dir_ DIR *proc = NULL;
-	const struct dirent *entry;
-	char name[32] = "";
+	return fd_poll(fd, POLLIN, 0) != POLLHUP &&
+	       (reads_pipe(getppid(), fd) || open_file_sharers(fd) != SHARERS_NONE);
+}
 
-	if (fd_poll(fd, POLLIN, 0) == POLLHUP)
-		return false;
-	if (readlink(fd_link(fd).s, name, sizeof(name) - 1) <= 0 || reads_pipe(getppid(), name))
-		return true;
-	proc = opendir("/proc");
-	while (proc && (entry = readdir(proc))) {
-		const pid_t pid = (pid_t)number_after(entry->d_name, "", 10);
-
-		if (pid > 0 && pid != getpid() && reads_pipe(pid, name))
-			return true;
-	}
-	return !proc;
+bool open_file_has_rival(int fd)
+{
+	return fd_poll(fd, POLLIN, 0) != POLLHUP && open_file_sharers(fd) == SHARERS_ACTIVE;
 }
 
 bool open_file_is_locked(int fd)

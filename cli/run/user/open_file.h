@@ -14,7 +14,7 @@ bool open_file_is_same(int a, int b);
 /* True if both append to one file, as after ">>log 2>>log". */
 bool open_file_appends_alike(int a, int b);
 
-/* The other processes that have, or may have, the same open file. */
+/* The other processes that have, or may have, the same open file, or read the same pipe. */
 enum file_sharers {
 	SHARERS_NONE,
 	SHARERS_WAITING, /* only our callers, which do nothing until we end */
@@ -25,6 +25,8 @@ enum file_sharers {
 enum file_sharers open_file_sharers(int fd);
 /* True if another process can take input from the pipe @fd. Looks at all processes. */
 bool open_file_has_other_reader(int fd);
+/* True if one may take input from the pipe or file @fd while we run. */
+bool open_file_has_rival(int fd);
 bool open_file_is_locked(int fd);
 /*
  * Returns the path under which a job can open the same regular file in the same way, or NULL. The

@@ -256,7 +256,7 @@ static bool add_standard_input(struct search *s)
 	struct inherited in;
 	char *path;
 
-	if (s->rules.automatic && s->io->std[0].is_pipe && look_at(0, &in))
+	if (s->io->std[0].is_pipe && look_at(0, &in))
 		return add_stream(s->found, &in, LINK_IN, NULL);
 	if (!s->io->std[0].seekable || !look_at(0, &in) || !is_input(&in))
 		return true;
@@ -324,14 +324,18 @@ static void mark_lent_files(struct user_descriptors *ud)
 	}
 }
 
-static void mark_shared_pipes(struct user_descriptors *ud)
+static void mark_shared_inputs(struct user_descriptors *ud, struct descriptor_rules rules)
 {
 	for (size_t i = 0; i < ud->count; i++) {
 		Mosix__Descriptor *d = ud->list[i];
+		const int fd = (int)d->number;
 
-		if (d->kind == KIND(STREAM) && link_is_input(d->source) && !d->has_path)
-			d->has_on_demand = d->on_demand =
-				open_file_has_other_reader((int)d->number);
+		if (d->kind != KIND(STREAM) || !link_is_input(d->source))
+			continue;
+		if (rules.automatic && !d->has_path)
+			d->has_on_demand = d->on_demand = open_file_has_other_reader(fd);
+		else if (rules.claims && (d->has_path || fcntl(fd, F_GETPIPE_SZ) >= 0))
+			d->has_is_claimed = d->is_claimed = open_file_has_rival(fd);
 	}
 }
 
@@ -349,9 +353,8 @@ int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 		ok = add_standard(&s, fd);
 	for (size_t i = 0; ok && i < s.count; i++)
 		ok = classify(&s, &s.all[i]);
-	if (rules.automatic)
-		mark_shared_pipes(ud);
-	else if (rules.reopen_output)
+	mark_shared_inputs(ud, rules);
+	if (!rules.automatic && rules.reopen_output)
 		mark_lent_files(ud);
 	return ok ? 0 : err_sys(e, -ENOMEM, "cannot describe the job's descriptors");
 }

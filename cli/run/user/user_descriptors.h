@@ -33,6 +33,7 @@ struct descriptor_rules {
 	bool reopen_input; /* the job may open a file on standard input again */
 	bool reopen_output;
 	bool reopen_mixed; /* also if it is standard error too */
+	bool claims;       /* job/guest/tether/claims.h */
 	bool above_2;
 	bool automatic;  /* it reads shared pipes on demand, and gets a jobserver of its own */
 	bool has_queues; /* both ends of a pipe may travel, because mosix-far.so keeps their order

@@ -98,7 +98,6 @@ static bool is_connection(const struct entry *e)
 
 static void on_ready(struct ev_loop *loop, ev_io *w, int revents)
 {
-	FAIL_POINT("guest/sockets-due");
 	((struct entry *)w->data)->is_due = true;
 }
 
@@ -299,6 +298,7 @@ void carried_take_turn(struct carried *c, uint32_t id)
 
 	if (!e || c->has_failed)
 		return;
+	FAIL_POINT("guest/sockets-due");
 	e->is_due = e->public.flow.has_turn = true;
 	serve_entries(c, FLOW_AS_USUAL);
 	look_soon(c);

@@ -90,7 +90,7 @@ bool errand_can_start(const struct errand *e)
 void errand_start_call(struct errand *e, const struct held_call *what,
 		       const struct deputy_call *call)
 {
-	e->result = (struct errand_result){*what, -ESRCH, false};
+	e->result = (struct errand_result){*what, -ESRCH, false, *call};
 	e->serial++;
 	if (streams_call(e->streams, call->kind, call->args) >= 0)
 		e->state = ERRAND_AT_DEPUTY;
@@ -98,7 +98,7 @@ void errand_start_call(struct errand *e, const struct held_call *what,
 
 void errand_start_kill(struct errand *e, const struct held_call *what, bool is_for_group)
 {
-	e->result = (struct errand_result){*what, -ESRCH, is_for_group};
+	e->result = (struct errand_result){*what, -ESRCH, is_for_group, {}};
 	e->serial++;
 	if (e->copy->spec->detach || errand_is_from_proxy(e, what))
 		ask_other_jobs(e);

@@ -16,6 +16,7 @@ struct errand_result {
 	struct held_call what;
 	int64_t value;     /* or a negative errno */
 	bool is_for_group; /* the call then goes on, for the job's own part of that */
+	struct deputy_call call;
 };
 
 /* Returns NULL without memory. */

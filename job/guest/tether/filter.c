@@ -27,6 +27,7 @@
 #include "job/container/descriptor_spec.h"
 #include "job/cpus/seen_cpus.h"
 #include "job/guest/lent_files.h"
+#include "job/guest/tether/claims.h"
 #include "job/guest/tether/seeks.h"
 #include "job/guest/tether/shared_input.h"
 
@@ -214,6 +215,29 @@ static size_t append_lent_calls(const Mosix__JobSpec *spec, struct sock_filter *
 	return append_file_calls(numbers.list, numbers.count, to, count);
 }
 
+/* Appends the calls of claims.h. Returns the new count. */
+static size_t append_claims(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
+{
+	uint32_t fds[CLAIMS_FDS_MAX];
+	const uint8_t n = claims_list(spec, fds);
+	const struct sock_filter head[] = {
+		SKIP(BPF_JEQ, SYS_read, 2, 0),
+		SKIP(BPF_JEQ, SYS_lseek, 1, 0),
+		SKIP(BPF_JEQ, SYS_copy_file_range, 0, (uint8_t)(n + 2)),
+		LOAD(args[0]),
+	};
+	const struct sock_filter tail[] = {HOLD, LOAD(nr)};
+
+	if (!n)
+		return count;
+	APPEND(to, count, head);
+	for (uint8_t i = 0; i < n; i++)
+		to[count++] =
+			(struct sock_filter)SKIP(BPF_JEQ, fds[i], (uint8_t)(n - 1 - i), i == n - 1);
+	APPEND(to, count, tail);
+	return count;
+}
+
 /* Appends the calls with which a job may wait for shared input. Returns the new count. */
 static size_t append_input(const struct job_copy *c, struct sock_filter *to, size_t count)
 {
@@ -333,8 +357,9 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic && !c->view.token &&
-				!seeks_are_held(spec)))
+	if (!spec->tethered ||
+	    (!is_away && !spec->pids && !spec->automatic && !c->view.token &&
+	     !seeks_are_held(spec) && !claims_list(spec, (uint32_t[CLAIMS_FDS_MAX]){})))
 		return 0;
 	APPEND(ret, count, head);
 	count += traps_build(&c->traps, ret + count);
@@ -361,6 +386,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	}
 	if (job_copy_may_spread(c))
 		APPEND(ret, count, kills);
+	count = append_claims(spec, ret, count);
 	if (seeks_are_held(spec))
 		APPEND(ret, count, seeks);
 	if (spec->automatic) {

@@ -17,7 +17,7 @@ bool seeks_are_held(const Mosix__JobSpec *spec)
 	for (size_t i = 0; i < spec->n_descriptors; i++)
 		if (spec->descriptors[i]->flags & INIT_APPENDS_UNTIL_SEEK)
 			return true;
-	return spec->output.len || spec->former_output;
+	return spec->output.len || spec->former_output || spec->split;
 }
 
 bool seek_is_call(int number)

@@ -25,6 +25,7 @@
 #include "job/guest/carried/trapped_calls.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/call_queue.h"
+#include "job/guest/tether/claims.h"
 #include "job/guest/tether/copy_filter.h"
 #include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/directory_locks.h"
@@ -71,6 +72,7 @@ struct tether {
 
 	struct inspector judge;
 	struct shared_input input;
+	struct claims claims;
 	ev_timer search; /* for reads of shared input */
 	uint64_t judged_serial;
 
@@ -407,10 +409,13 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 
 /* ------------------------------------------------------------------------------- errands */
 
-static void start_errand(struct tether *t, const struct call *c)
+static void start_errand(struct tether *t, struct call *c)
 {
 	if (!errand_can_start(t->errand) || !call_is_waiting(c))
 		return;
+	/* Another thread may have read meanwhile. */
+	if (c->for_deputy.kind == LINK_CALL_CLAIM)
+		(void)claims_begin(&t->claims, &c->what, &c->for_deputy);
 	if (c->verdict.kind == VERDICT_CALL)
 		errand_start_call(t->errand, &c->what, &c->for_deputy);
 	else
@@ -432,12 +437,15 @@ static void end_round_trip(struct tether *t)
 
 static void deliver_result(struct tether *t, const struct errand_result *r)
 {
-	const uint32_t flags = r->is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
+	const bool is_claim = r->call.kind == LINK_CALL_CLAIM;
+	const int64_t value = is_claim ? claims_finish(&t->claims, &r->call, r->value) : r->value;
+	const uint32_t flags =
+		r->is_for_group || (is_claim && !value) ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->queue.calls, c, next) {
 		if (errand_is_for(t->errand, &c->what) &&
-		    call_queue_answer(&t->queue, c, flags ? 0 : r->value, flags)) {
+		    call_queue_answer(&t->queue, c, flags ? 0 : value, flags)) {
 			errand_end(t->errand);
 			return;
 		}
@@ -451,7 +459,7 @@ static void advance_errand(struct tether *t)
 
 	if (!r)
 		errand_serve(t->errand);
-	else if (awaited_input_is_call(r->what.number))
+	else if (r->call.kind == LINK_CALL_POLL && awaited_input_is_call(r->what.number))
 		end_round_trip(t);
 	else
 		deliver_result(t, r);
@@ -497,6 +505,12 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 				? -FAR_AGAIN
 				: 0,
 			0);
+}
+
+static void judge_claim(struct call *c)
+{
+	c->is_judged = true;
+	c->verdict.kind = VERDICT_CALL;
 }
 
 /* Leaves only the locks of directory_locks.h to the judge. */
@@ -721,8 +735,12 @@ static void sort_call(struct tether *t, struct call *c)
 		c->verdict.kind = VERDICT_SIGNAL;
 	else if (c->what.number == SYS_sendto)
 		limit_datagrams(t, c);
-	else if (c->what.number == SYS_read)
+	else if (claims_begin(&t->claims, &c->what, &c->for_deputy))
+		judge_claim(c);
+	else if (c->what.number == SYS_read && t->copy->spec->automatic)
 		judge_read(t, c);
+	else if (c->what.number == SYS_read || c->what.number == SYS_copy_file_range)
+		let_go_on(t, c);
 	else if (c->what.number == SYS_mmap && mapping_is_harmless(t->copy, &c->what))
 		let_go_on(t, c);
 	else if (deputy_call_needs_file(c->what.number) && descriptor_spec_has_lent(t->copy->spec))
@@ -788,6 +806,7 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	*t = (struct tether){.copy = copy, .daemon = daemon, .streams = streams};
 	t->numbers = t->judge = (struct inspector){.copy = copy, .arg = t};
 	t->input = (struct shared_input){.copy = copy, .streams = streams};
+	t->claims = (struct claims){.copy = copy, .streams = streams};
 	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
 	ev_timer_init(&t->search, on_search_due, 0, 0);
 	t->tick.data = t->search.data = t;

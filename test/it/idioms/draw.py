@@ -59,7 +59,8 @@ TOPICS = {
     "streams": Topic(JOBS, {k: LEAVES[k] for k in ("say", "burst", "seek", "move", "lines", "count")}, NESTING),
     "reread": Topic(JOBS + SPREAD, {"reread": 4, "say": 1, "move": 1}, {"redirect": 1}, choices=LOGS),
     "inspect": Topic(JOBS + SPREAD, {"inspect": 4, "seek": 1, "move": 1}, {"redirect": 1}, choices=LOGS),
-    "readers": Topic(JOBS, {"readers": 1}),
+    "readers": Topic(JOBS, {"readers": 1}, choices={"readers": {"by": ["read", "poll"]}}),
+    "copy-readers": Topic(JOBS, {"readers": 1}, choices={"readers": {"by": ["copy", "path"]}}),
     "growing": Topic(JOBS + SPREAD, probes={"probes.growing_input": {}}),
     "pipe": Topic(JOBS + SPREAD, probes={"probes.unread_output": {"group": [20, 33, 50]}, "probes.lost_reader": {}}),
     # Effects arrive in order.

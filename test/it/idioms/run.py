@@ -34,7 +34,7 @@ MOVE_CHANCE = 0.05  # in each 20 ms
 SETTINGS = {"plain": ("", ""), "spread": (f"mosix-run --spread --on {','.join(NODES[1:])} --send far-*", ""),
             "home": ("", "mosix-run -n n1"), "away": ("", "mosix-run -n n2"), "moved": ("", "mosix-run -n n1")}
 # These kinds are known to differ, so only --kinds draws them.
-FAULTY = ["readers/*", "growing/home", "growing/away", "growing/moved", "after-close/home", "after-close/moved",
+FAULTY = ["copy-readers/*", "after-close/home", "after-close/moved",
           "later-input/*", "held/*", "alarm/spread", "locked/spread"]
 # mosix-run says this if one of our moves has displaced one of its own.
 OWN_MOVE_NOTICE = re.compile(rb"mosix-run: .* waits at home .*: a user's move has taken precedence\n")
