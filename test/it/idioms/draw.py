@@ -86,7 +86,7 @@ TOPICS = {
         "probes.semaphore_count": {"workers": [1, 2]}, "probes.semaphore_kill": {"by": ["TERM", "KILL"]}}),
     # MOSIX causes no error of its own.
     "held": Topic(JOBS + SPREAD, probes={"probes.held_calls": {"calls": [HELD[i::3] for i in range(3)]}}),
-    "alarm": Topic(("away", "spread"), probes={"probes.alarm": {"by": ["poll", "poll", "select"]}}),
+    "alarm": Topic(("away", "moved", "spread"), probes={"probes.alarm": {"by": ["poll", "poll", "select"]}}),
     "long-write": Topic(("moved", "spread"), probes={"probes.long_write": {"by": ["write", "writev", "raw"]}}),
     "terminal": Topic(("moved",), probes={"probes.terminal": {"state": ["open", "unopened", "stopped"]}}),
     "locked": Topic(("away", "spread"), probes={"probes.home_under_lock": {
