@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include <utlist.h>
 
@@ -15,7 +16,8 @@
 #include "job/guest/event_loop.h"
 #include "job/guest/tether/receiver.h"
 
-#define CALLS_MAX 4096 /* further calls wait in the kernel */
+#define CALLS_MAX 4096             /* further calls wait in the kernel */
+#define RESTART_UNLESS_HANDLED 514 /* the kernel's ERESTARTNOHAND */
 
 void call_queue_forget(struct call_queue *q, struct call *c)
 {
@@ -113,13 +115,24 @@ static void on_received(struct ev_loop *loop, ev_io *w, int revents)
 		q->on_change(q->arg);
 }
 
+/* A poll may have been held for long, and a signal of that time must end its wait. */
+static int restart_code(const struct held_call *call)
+{
+	const bool may_wait = call->number == SYS_poll
+				      ? (int)call->args[2] != 0
+				      : call->number == SYS_ppoll || call->number == SYS_select ||
+						call->number == SYS_pselect6;
+
+	return may_wait ? RESTART_UNLESS_HANDLED : TETHER_RESTART;
+}
+
 void call_queue_restart(struct call_queue *q)
 {
 	struct call *c, *next;
 
 	do {
 		DL_FOREACH_SAFE (q->calls, c, next)
-			(void)call_queue_answer(q, c, -TETHER_RESTART, 0);
+			(void)call_queue_answer(q, c, -restart_code(&c->what), 0);
 	} while (take_entry(q));
 }
 
