@@ -26,8 +26,9 @@ terminals, signals, the exit status, connections within its home, and semaphores
 up to two seconds for the writes. Call *fsync*(2) before you notify others through any other socket, or through a
 file on another file system.
 
-*Output.* Away from home, a job's output arrives before its later changes to files. So do its semaphore posts, and what it sends through
-connections within its home. A change waits for that up to one second, so that a full pipe cannot stop the job.
+*Output.* Away from home, a job's output arrives before its later output and its later changes to files. So do its semaphore posts,
+the close of a pipe, and what it sends through connections within its home. Each waits up to one second, so that a full pipe cannot
+stop the job. Quick writes that alternate between two pipes may arrive in groups.
 A program that has the job's output file open already, such as *tail -f*, may see a line a moment late.
 
 *Appends.* Writes with O_APPEND from several nodes all land at the end, each in one piece of up to

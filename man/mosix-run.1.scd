@@ -80,7 +80,7 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 
 *-o*, *--output* _FILE_
 	With *--detach*: empty _FILE_, and write the job's standard output and standard error to
-	it. The job appends, as with *>>*, until it seeks in one of them. With *--array*, _FILE_ needs *%a* for the task's index.
+	it. The job appends, as with *>>*, until it seeks on descriptor 1 or 2. With *--array*, _FILE_ needs *%a* for the task's index.
 
 *--checkpoint-every* _TIME_
 	Save the job at this interval, such as _10m_ or _1h30m_. See *mosix-checkpoints*(7).
@@ -343,7 +343,7 @@ Pipes and redirections work as usual, and no byte is lost or doubled when the jo
 only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. Several jobs and other
 processes can read one pipe or file at the same time; each *read*(2) of a job then waits for its home. That covers
 standard input and the inherited numbers. If a job reads in another way, as through _/dev/stdin_, or shares a socket,
-*mosix-run* fails when it notices that bytes were read twice.
+*mosix-run* fails when it notices that bytes were read twice. It cannot notice that in input which repeats itself.
 
 A file stays a file on every node. The job may share an output file with other programs, as after *2>&1* or in
 *{ a & mosix-run b; } >log*. Each of its writes then stays whole, and goes to the shared offset. Away from home, such a

@@ -53,6 +53,7 @@ static void before_wait(struct ev_loop *loop, ev_prepare *w, int revents)
 	serve_sockets(g);
 	guest_job_before_wait(g);
 	streams_take_messages(g->streams);
+	tether_before_wait(g->tether);
 	relayed_files_before_wait(g->relayed);
 	output_barrier_before_wait(g->barrier, guest_source_is_freezing());
 	streams_before_wait(g->streams);

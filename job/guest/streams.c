@@ -41,6 +41,7 @@ struct input {
 	bool has_unread;  /* the job's pipe may hold some */
 	uint64_t unread;  /* that many bytes at the last look */
 	uint64_t acked;   /* bytes that the job had read when the link could last say so */
+	uint64_t limit;   /* see streams_limit_input() */
 	bool is_wanted;   /* the deputy has yet to answer a LINK_WANT */
 	bool is_open;     /* it may have got LINK_WANT_ALL, or a LINK_WANT on an earlier node */
 };
@@ -237,7 +238,9 @@ static void write_input(struct streams *s, unsigned int stream)
 	if (!skip_input(s, stream))
 		return;
 	in->write_waits = !is_pipe && fd >= 0 && !flush_typed_ahead(s);
-	while (!in->write_waits && (len = endpoint_pending(s->ep, stream, &data)) > 0) {
+	while (!in->write_waits && (len = endpoint_pending(s->ep, stream, &data)) > 0 &&
+	       streams_input_total(s, stream) < in->limit) {
+		len = MIN(len, in->limit - streams_input_total(s, stream));
 		if (!is_pipe && has_interrupt_key(fd, data, len))
 			s->handlers->on_interrupt_key(s->arg);
 		n = fd < 0 ? -1 : write(fd, data, len);
@@ -285,6 +288,8 @@ static void give_inputs(struct streams *s)
 		if (!link_is_input(i))
 			continue;
 		give_input(s, i);
+		/* Whoever has set a limit needs another pass to see the last read. */
+		any_unread |= s->inputs[i].has_unread && s->inputs[i].limit != UINT64_MAX;
 		if (s->inputs[i].has_unread)
 			watch_unread(s, i);
 		batch_acks(s, i);
@@ -646,15 +651,31 @@ uint64_t streams_input_position(const struct streams *s, unsigned int stream)
 	return total - MIN(total, stdio_unread(&s->stdio, stream));
 }
 
+void streams_limit_input(struct streams *s, unsigned int stream, uint64_t end)
+{
+	s->inputs[stream].limit = end;
+	if (job_copy_is_running(s->copy))
+		give_input(s, stream);
+}
+
+bool streams_withholds_input(const struct streams *s, unsigned int stream)
+{
+	return endpoint_pending(s->ep, stream, &(const uint8_t *){nullptr}) &&
+	       streams_input_total(s, stream) >= s->inputs[stream].limit;
+}
+
 bool streams_drop_input(struct streams *s, unsigned int stream, uint64_t position)
 {
-	_cleanup_fd_ int reader = fd_reopen(s->stdio.pipes[stream], O_RDONLY | O_NONBLOCK);
+	const uint64_t end = MIN(position, streams_input_total(s, stream));
+	_cleanup_fd_ int reader = -1;
 	static uint8_t buf[READ_SIZE];
 
-	for (uint64_t at; (at = streams_input_position(s, stream)) < position;) {
-		if (read(reader, buf, MIN(position - at, sizeof(buf))) <= 0)
+	s->input_skip[stream] = position - end;
+	for (uint64_t at; (at = streams_input_position(s, stream)) < end;) {
+		if (reader < 0)
+			reader = fd_reopen(s->stdio.pipes[stream], O_RDONLY | O_NONBLOCK);
+		if (read(reader, buf, MIN(end - at, sizeof(buf))) <= 0)
 			return false;
-		write_input(s, stream);
 	}
 	return true;
 }
@@ -1157,6 +1178,7 @@ struct streams *streams_new(const struct job_copy *copy, struct daemon_connectio
 	}
 	stdio_init(&s->stdio);
 	for (int i = 0; i < LINK_STREAM_END; i++) {
+		s->inputs[i].limit = UINT64_MAX;
 		ev_io_init(&s->pipe_io[i], pipe_event, -1, 0);
 		s->pipe_io[i].data = s;
 	}

@@ -79,6 +79,9 @@ bool streams_is_wanted(const struct streams *s, unsigned int stream);
 uint64_t streams_input_total(const struct streams *s, unsigned int stream);
 /* Returns how many of those it has read. */
 uint64_t streams_input_position(const struct streams *s, unsigned int stream);
+/* Gives the job no input behind @end for now. The second is true if some waits there. */
+void streams_limit_input(struct streams *s, unsigned int stream, uint64_t end);
+bool streams_withholds_input(const struct streams *s, unsigned int stream);
 /* Takes the input before that @position away again. Returns false if it cannot. */
 bool streams_drop_input(struct streams *s, unsigned int stream, uint64_t position);
 /* Returns the link_output_bit() of each input of which the deputy has taken nothing too much. */

@@ -188,7 +188,9 @@ void init_become_user(const struct init_spec *s)
 
 static void open_output(const char *path, int flags)
 {
-	const int appends = O_APPEND | INIT_APPENDS_UNTIL_SEEK;
+	struct stat st;
+	const bool is_special = stat(path, &st) == 0 && !S_ISREG(st.st_mode);
+	const int appends = O_APPEND | (is_special ? 0 : INIT_APPENDS_UNTIL_SEEK);
 	const int fd =
 		open(path, O_WRONLY | O_CREAT | O_NOCTTY | O_CLOEXEC | appends | flags, 0666);
 

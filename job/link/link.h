@@ -188,11 +188,13 @@ enum link_call {
 	/*
 	 * A claim (job/guest/tether/claims.h): the stream, the length of a read, and the job's
 	 * position. For lseek(), the first word has 1 + whence too, and the second is the offset.
+	 * The result for a pipe has the number of bytes in its low LINK_COUNT_BITS.
 	 */
 	LINK_CALL_CLAIM,
 };
 
 #define LINK_WHENCE_SHIFT 8
+#define LINK_COUNT_BITS 17
 #define LINK_MODE_SHIFT 51
 #define LINK_SIZE_MASK ((INT64_C(1) << LINK_MODE_SHIFT) - 1)
 #define LINK_AT_OFFSET UINT64_MAX        /* that of the open file, as for write() */

@@ -142,6 +142,40 @@ workers() {
 try "workers divide a file among them without a lock" workers 'work <list'
 try "and a pipe that a slow writer fills" workers 'dd bs=8 status=none <list | work'
 
+large_reads() {
+	assert_eq "$(script <<-'SH'
+		seq 1000000 1300000 >list
+		cat list | { for n in 1 2; do mosix-run -n n$n dd bs=128k status=none of=$n.part <&0 & done; wait; }
+		cat *.part | fold -w1 | sort | cmp - <(fold -w1 list | sort) && echo whole
+	SH
+	)" whole
+}
+try "and a full pipe, with long reads" large_reads
+
+# two_readers SOURCE...: as for takes_turns
+two_readers() {
+	assert_eq "$(script <<-SH
+		seq 1000000 1004000 >list
+		echo 'while b := __import__("os").read(0, 64): print(b.decode(), end=""); __import__("time").sleep(0.001)' >slow.py
+		$1 { mosix-run -n n2 bash -c 'python3 slow.py >a.part <&0 & python3 slow.py >b.part; wait' <&0 &
+			python3 slow.py >c.part; wait \$!; } ${2:-}
+		sort *.part | cmp - list && echo whole
+	SH
+	)" whole
+}
+try "two processes of one job share a file with a third" two_readers '' '<list'
+try "and a pipe" two_readers 'dd bs=64 status=none <list |'
+
+given_up() {
+	assert_eq "$(script <<-'SH'
+		{ await ready; seq 3; sleep 0.2; : >go; } | {
+			mosix-run -n n2 sh -c "timeout 0.2 cat; dd iflag=nonblock 2>/dev/null; $waits" <&0 & sleep 1000 <&0 &
+			wait -n; xargs; kill $!; }
+	SH
+	)" '1 2 3'
+}
+try "a read that the job has given up takes no later input" given_up
+
 shared_restore() {
 	assert_eq "$(script <<-'SH'
 		seq 9 | { mosix-run -n n2 sh -c "read x; $waits; cat" <&0 >first & await ready; save $! saved; kill $!; wait; }

@@ -31,9 +31,8 @@ struct input {
 	bool is_unused; /* see Descriptor.unused */
 	bool on_demand;
 	uint64_t demanded; /* up to there the job has real bytes, and then copies */
-	uint32_t wanted;   /* bytes of the next read, which the job has demanded or claimed */
+	uint32_t wanted;   /* bytes of the next read, if it is on demand */
 	bool is_claimed;   /* see Descriptor.is_claimed */
-	bool was_short;    /* the last such read, so the job's read() would take copies too */
 	uint64_t claims;
 	/* The job may have opened the file itself, so the deputy leaves its offset alone. */
 	bool is_reopened;
@@ -139,7 +138,6 @@ int inputs_demand(struct inputs *all, unsigned int stream, uint64_t offset, uint
 		return 0;
 	if (count == LINK_WANT_ALL) {
 		in->on_demand = false;
-		in->wanted = 0;
 		in->peek = input_peek_new(in->from->fd);
 	} else if (offset == in->read) {
 		in->wanted = count;
@@ -160,6 +158,8 @@ static void end_input(struct inputs *all, unsigned int stream)
 
 static void say_doubled(struct inputs *all, const char *kind)
 {
+	if (all->has_failed)
+		return;
 	all->has_failed = true;
 	voice_say(all->voice,
 		  "the job has read input that another process has read too; if they are to "
@@ -199,10 +199,8 @@ static size_t input_room(const struct inputs *all, unsigned int stream)
 	const size_t window = MIN(SHARED_WINDOW / all->count, LINK_WINDOW);
 	const struct input *in = &all->by_stream[stream];
 
-	if (in->on_demand || in->wanted)
+	if (in->on_demand)
 		return MIN(space, in->wanted);
-	if (in->was_short && endpoint_taken(all->ep, stream) < in->demanded)
-		return 0;
 	return space > LINK_WINDOW - window ? space - (LINK_WINDOW - window) : 0;
 }
 
@@ -223,7 +221,7 @@ int inputs_want(struct inputs *all, unsigned int stream, bool job_has_ended)
 	/* Most likely the job has the file itself, and its guest is about to say so. */
 	if (in->is_reopened && !endpoint_is_synced(all->ep))
 		return -1;
-	return in->peek && !in->wanted ? input_peek_fd(in->peek) : in->from->io_fd;
+	return in->peek ? input_peek_fd(in->peek) : in->from->io_fd;
 }
 
 int inputs_read(struct inputs *all, unsigned int stream)
@@ -233,7 +231,7 @@ int inputs_read(struct inputs *all, unsigned int stream)
 	const size_t len = MIN(input_room(all, stream), sizeof(buf));
 	ssize_t n;
 
-	if (in->peek && !in->wanted)
+	if (in->peek)
 		n = input_peek_read(in->peek, buf, len);
 	else if (in->is_reopened)
 		n = pread(in->from->fd, buf, len, in->from->start_offset + (off_t)in->read);
@@ -243,8 +241,7 @@ int inputs_read(struct inputs *all, unsigned int stream)
 		return 0;
 	if (n > 0) {
 		in->read += (uint64_t)n;
-		in->demanded = in->wanted ? in->read : in->demanded;
-		in->was_short = in->is_claimed && (size_t)n < in->wanted;
+		in->demanded += in->on_demand ? (uint64_t)n : 0;
 		in->wanted = 0;
 		return endpoint_put(all->ep, stream, buf, (size_t)n);
 	}
@@ -370,8 +367,9 @@ static uint64_t find_in_copies(const struct inputs *all, unsigned int stream, ui
 	return found ? position + (uint64_t)(found - copies) : in->read;
 }
 
-static int64_t claim_from_pipe(struct inputs *all, unsigned int stream, size_t len,
-			       uint64_t position)
+/* Returns the position. The job's own bytes then end at in->demanded. */
+static uint64_t claim_from_pipe(struct inputs *all, unsigned int stream, size_t len,
+				uint64_t position)
 {
 	struct input *in = &all->by_stream[stream];
 	static uint8_t buf[CLAIM_MAX];
@@ -380,8 +378,10 @@ static int64_t claim_from_pipe(struct inputs *all, unsigned int stream, size_t l
 
 	position = MIN(MAX(position, endpoint_taken(all->ep, stream)), in->read);
 	settle_up_to(all, stream, position);
-	if (!in->peek || endpoint_is_broken(all->ep, stream) || position < in->demanded)
-		return (int64_t)position;
+	if (!in->peek || endpoint_is_broken(all->ep, stream) || position < in->demanded ||
+	    (in->ended && position == in->read))
+		return position;
+	len = in->ended ? MIN(len, in->read - position) : len;
 	while (n == -EAGAIN && fd_poll(in->from->io_fd, POLLIN, 0))
 		n = ufd_read(in->from, buf, len);
 	count = (size_t)MAX(n, 0);
@@ -396,26 +396,27 @@ static int64_t claim_from_pipe(struct inputs *all, unsigned int stream, size_t l
 	}
 	in->read += count - copied;
 	in->demanded = position + count;
-	in->was_short = count < len;
-	in->wanted = n > 0 ? 0 : (uint32_t)len;
-	return (int64_t)position;
+	return position;
 }
 
 int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 {
 	const unsigned int stream = (uint8_t)args[0];
 	struct input *in = &all->by_stream[stream < LINK_STREAM_END ? stream : LINK_CONTROL];
-	int64_t position;
+	uint64_t result;
 
 	if (!in->is_claimed)
 		return -EBADF;
-	position = in->is_reopened
-			   ? claim_from_file(all, in, (int)(args[0] >> LINK_WHENCE_SHIFT) - 1,
-					     args[1], (off_t)args[2])
-			   : claim_from_pipe(all, stream, MIN(args[1], CLAIM_MAX), args[2]);
+	if (in->is_reopened) {
+		result = (uint64_t)claim_from_file(all, in, (int)(args[0] >> LINK_WHENCE_SHIFT) - 1,
+						   args[1], (off_t)args[2]);
+	} else {
+		result = claim_from_pipe(all, stream, MIN(args[1], CLAIM_MAX), args[2]);
+		result = result << LINK_COUNT_BITS | (MAX(in->demanded, result) - result);
+	}
 	if (++in->claims >= FIRST_LOOK_CLAIMS && stdc_has_single_bit(in->claims))
 		in->is_claimed = open_file_has_rival(in->from->fd);
-	return position;
+	return (int64_t)result;
 }
 
 /* A job that a signal has killed could as well have read those bytes just before. */

@@ -55,48 +55,133 @@ static const Mosix__Descriptor *find_file(const struct job_copy *c, const struct
 	return nullptr;
 }
 
-static bool begin_in_file(const struct job_copy *c, const Mosix__Descriptor *d,
-			  const struct held_call *call, struct deputy_call *ret)
+bool claims_find(const struct claims *c, const struct held_call *call, struct deputy_call *ret)
 {
-	const uint64_t whence = (uint32_t)call->args[2];
+	const uint64_t *a = call->args;
+	const Mosix__Descriptor *d;
+
+	if (call->number != SYS_read && call->number != SYS_lseek &&
+	    (call->number != SYS_copy_file_range || a[1]))
+		return false;
+	d = find_file(c->copy, call);
+	if (!d && call->number == SYS_read && a[2]) {
+		d = find_shared(c->copy->spec,
+				stdio_find_stream(streams_stdio(c->streams),
+						  proc_path(call->tid, "fd/%u", (uint32_t)a[0]).s));
+		d = d && !d->has_inode ? d : nullptr;
+	}
+	if (!d || c->inputs[d->source].is_alone)
+		return false;
+	*ret = (struct deputy_call){LINK_CALL_CLAIM,
+				    {d->source, a[call->number == SYS_read ? 2 : 4]}};
+	if (call->number == SYS_lseek) {
+		ret->args[0] |= ((uint64_t)(uint32_t)a[2] + 1) << LINK_WHENCE_SHIFT;
+		ret->args[1] = a[1];
+	}
+	return true;
+}
+
+/* -------------------------------------------------------------- the reads that have gone on */
+
+/* Linux counts each read() of a thread when it returns. Gives 0 for a thread that is gone. */
+static uint64_t count_reads(pid_t tid)
+{
+	_cleanup_free_ char *io = nullptr;
+	char name[32];
+
+	snprintf(name, sizeof(name), "task/%d/io", (int)tid);
+	return proc_read(tid, name, &io) < 0 ? 0 : 1 + number_after(io, "syscr:", 10);
+}
+
+static void forget_returned(struct claims *c)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < c->reader_count; i++)
+		if (count_reads(c->readers[i].call.tid) == c->readers[i].reads)
+			c->readers[kept++] = c->readers[i];
+	c->reader_count = kept;
+}
+
+static struct claimant *find_reader(struct claims *c, unsigned int stream, bool must_sleep)
+{
+	for (size_t i = 0; i < c->reader_count; i++)
+		if (c->readers[i].stream == stream && (c->readers[i].may_sleep || !must_sleep))
+			return &c->readers[i];
+	return nullptr;
+}
+
+static void add_reader(struct claims *c, struct claimant reader)
+{
+	reader.reads = count_reads(reader.call.tid);
+	for (size_t i = 0; i < c->reader_count; i++)
+		if (c->readers[i].call.tid == reader.call.tid)
+			c->readers[i--] = c->readers[--c->reader_count];
+	if (reader.call.number == SYS_read && reader.reads && c->reader_count < CLAIMS_READERS_MAX)
+		c->readers[c->reader_count++] = reader;
+}
+
+/* Keeps all input behind @end from the job. */
+static void set_gate(struct claims *c, unsigned int stream, uint64_t end)
+{
+	c->inputs[stream].is_gated = end != UINT64_MAX;
+	streams_limit_input(c->streams, stream, end);
+}
+
+const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call *ret)
+{
+	for (unsigned int s = 0; s < LINK_STREAM_END; s++) {
+		const struct claimed *in = &c->inputs[s];
+		struct claimant *reader;
+		struct held_call now;
+
+		if (!in->is_gated || !streams_withholds_input(c->streams, s) ||
+		    streams_input_position(c->streams, s) < in->end)
+			continue;
+		forget_returned(c);
+		reader = find_reader(c, s, true);
+		if (!reader) {
+			set_gate(c, s, UINT64_MAX);
+			continue;
+		}
+		c->must_look = true;
+		if (!held_call_of(reader->call.tid, &now))
+			continue;
+		reader->may_sleep = now.number == SYS_read && now.args[0] == reader->call.args[0];
+		*ret = (struct deputy_call){LINK_CALL_CLAIM, {s, now.args[2]}};
+		if (reader->may_sleep)
+			return &reader->call;
+	}
+	return nullptr;
+}
+
+/* -------------------------------------------------------------------------------- a claim */
+
+static uint64_t find_offset(pid_t init, uint32_t number)
+{
 	_cleanup_free_ char *info = nullptr;
 	char name[32];
 
-	snprintf(name, sizeof(name), "fdinfo/%u", d->number);
-	if (proc_read(c->init, name, &info) < 0)
-		return false;
-	*ret = (struct deputy_call){LINK_CALL_CLAIM,
-				    {d->source, call->args[2], number_after(info, "pos:", 10)}};
-	if (call->number == SYS_copy_file_range)
-		ret->args[1] = call->args[4];
-	if (call->number == SYS_lseek) {
-		ret->args[0] |= (whence + 1) << LINK_WHENCE_SHIFT;
-		ret->args[1] = call->args[1];
-	}
-	return call->number != SYS_copy_file_range || !call->args[1];
+	snprintf(name, sizeof(name), "fdinfo/%u", number);
+	return proc_read(init, name, &info) < 0 ? 0 : number_after(info, "pos:", 10);
 }
 
-bool claims_begin(const struct claims *c, const struct held_call *call, struct deputy_call *ret)
+bool claims_begin(struct claims *c, struct deputy_call *claim)
 {
-	const Mosix__Descriptor *d;
-	unsigned int stream;
+	const unsigned int stream = (uint8_t)claim->args[0];
+	const Mosix__Descriptor *d = find_shared(c->copy->spec, stream);
+	const struct claimed *in = &c->inputs[stream];
 
-	if (call->number != SYS_read && call->number != SYS_lseek &&
-	    call->number != SYS_copy_file_range)
+	forget_returned(c);
+	claim->args[2] = d->has_inode ? find_offset(c->copy->init, d->number)
+				      : streams_input_position(c->streams, stream);
+	/* Another thread has yet to take what it has claimed. */
+	if (find_reader(c, stream, false) && (d->has_inode || claim->args[2] < in->end)) {
+		c->must_look = true;
 		return false;
-	d = find_file(c->copy, call);
-	if (d)
-		return !c->is_alone[d->source] && begin_in_file(c->copy, d, call, ret);
-	if (call->number != SYS_read || !call->args[2])
-		return false;
-	stream = stdio_find_stream(streams_stdio(c->streams),
-				   proc_path(call->tid, "fd/%u", (uint32_t)call->args[0]).s);
-	d = find_shared(c->copy->spec, stream);
-	if (!d || d->has_inode || c->is_alone[stream])
-		return false;
-	*ret = (struct deputy_call){
-		LINK_CALL_CLAIM,
-		{stream, call->args[2], streams_input_position(c->streams, stream)}};
+	}
+	if (!d->has_inode)
+		set_gate(c, stream, in->end);
 	return true;
 }
 
@@ -114,16 +199,45 @@ static int move_offset(void *seek)
 	return lseek(tasks_copy_fd(s->init, s->number), s->offset, SEEK_SET) < 0 ? -EIO : 0;
 }
 
-int claims_finish(struct claims *c, const struct deputy_call *claim, int64_t result)
+static int finish_in_pipe(struct claims *c, const struct held_call *call, unsigned int stream,
+			  uint64_t result)
+{
+	const uint64_t position = result >> LINK_COUNT_BITS;
+	const uint64_t count = result & ((1u << LINK_COUNT_BITS) - 1);
+	struct claimant reader = {.call = *call, .stream = stream};
+
+	if (!streams_drop_input(c->streams, stream, position))
+		return -EIO;
+	c->inputs[stream].end = position + count;
+	/* First, because the bytes may end a sleeper's read at once. */
+	reader.may_sleep = find_reader(c, stream, true) || count < call->args[2] ||
+			   streams_input_total(c->streams, stream) < position + count;
+	add_reader(c, reader);
+	set_gate(c, stream, reader.may_sleep ? position + count : UINT64_MAX);
+	return 0;
+}
+
+int claims_finish(struct claims *c, const struct held_call *call, const struct deputy_call *claim,
+		  int64_t result)
 {
 	const unsigned int stream = (uint8_t)claim->args[0];
 	const Mosix__Descriptor *d = find_shared(c->copy->spec, stream);
 	struct seek seek = {c->copy->init, (int)d->number, result};
 
-	c->is_alone[stream] = result < 0;
-	if (result < 0 || (uint64_t)result == claim->args[2])
+	c->inputs[stream].is_alone = result < 0;
+	if (result < 0) {
+		set_gate(c, stream, UINT64_MAX);
 		return 0;
+	}
 	if (!d->has_inode)
-		return streams_drop_input(c->streams, stream, (uint64_t)result) ? 0 : -EIO;
+		return finish_in_pipe(c, call, stream, (uint64_t)result);
+	add_reader(c, (struct claimant){.call = *call, .stream = stream});
+	if ((uint64_t)result == claim->args[2])
+		return 0;
 	return child_call("mosix-seek", move_offset, &seek, SEEK_MS) < 0 ? -EIO : 0;
+}
+
+bool claims_end_at_once(const struct claims *c, const struct deputy_call *claim)
+{
+	return !find_shared(c->copy->spec, (uint8_t)claim->args[0])->has_inode;
 }

@@ -7,6 +7,9 @@
  * *claim*: the deputy makes it on the real descriptor, and answers with the *position* at which
  * the job must make it too. The guest moves the job's offset there, or drops the copies before it.
  *
+ * A read() of an empty pipe goes on and sleeps, so that signals end it as usual. The guest keeps
+ * new copies from it, and claims them for it if it still sleeps then.
+ *
  * The filter knows only the inherited numbers, and 0. If the job reads in another way, the deputy
  * follows it afterwards, and fails if another process has read the same bytes.
  */
@@ -17,18 +20,40 @@
 
 #define CLAIMS_FDS_MAX 16
 
-/* The owner sets the first two fields. */
+#define CLAIMS_READERS_MAX 64
+
+/* The owner sets the first two fields, and leaves the others zeroed. */
 struct claims {
 	const struct job_copy *copy;
 	struct streams *streams;
-	bool is_alone[LINK_STREAM_END]; /* the other readers have gone */
+	struct claimed {
+		bool is_alone; /* the other readers have gone */
+		bool is_gated; /* the job gets nothing behind @end */
+		uint64_t end;  /* of the bytes that a pipe's deputy has taken for the job */
+	} inputs[LINK_STREAM_END];
+	/* The read() calls that have gone on, and may not have returned. */
+	struct claimant {
+		struct held_call call;
+		unsigned int stream;
+		uint64_t reads; /* that its thread had made before */
+		bool may_sleep;
+	} readers[CLAIMS_READERS_MAX];
+	size_t reader_count;
+	bool must_look; /* no event will show when to try again; the owner clears it */
 };
 
 /* Lists the descriptors whose calls the filter must hold, and returns their number. */
 uint8_t claims_list(const Mosix__JobSpec *spec, uint32_t ret[CLAIMS_FDS_MAX]);
 /* Returns false if the held @call needs no claim. */
-bool claims_begin(const struct claims *c, const struct held_call *call, struct deputy_call *ret);
-/* Takes the deputy's @result. Returns 0 if the call may go on, or a negative errno for it. */
-int claims_finish(struct claims *c, const struct deputy_call *claim, int64_t result);
+bool claims_find(const struct claims *c, const struct held_call *call, struct deputy_call *ret);
+/* Returns a sleeping read() that needs a claim now, or NULL. No claim may be under way. */
+const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call *ret);
+/* Call it just before the deputy is asked. Returns false if the @claim has to wait. */
+bool claims_begin(struct claims *c, struct deputy_call *claim);
+/* Takes the deputy's @result. Returns 0 if the @call may go on, or a negative errno for it. */
+int claims_finish(struct claims *c, const struct held_call *call, const struct deputy_call *claim,
+		  int64_t result);
+/* True if the result need not wait for an interrupted call: a claim of a pipe may be repeated. */
+bool claims_end_at_once(const struct claims *c, const struct deputy_call *claim);
 
 #endif

@@ -40,6 +40,7 @@
 #define JUDGE_SECONDS 50
 #define JUDGE_TRIES 2
 #define TICK_SECONDS 0.25
+#define CLAIM_SECONDS 0.001
 /* Waiting input is here after these: the deputy learns of the wish, it sends, and we deliver. */
 #define INPUT_ROUND_TRIPS 3
 #define SEARCH_FIRST_SECONDS 0.001
@@ -73,6 +74,7 @@ struct tether {
 	struct inspector judge;
 	struct shared_input input;
 	struct claims claims;
+	ev_timer claims_look;
 	ev_timer search; /* for reads of shared input */
 	uint64_t judged_serial;
 
@@ -413,9 +415,8 @@ static void start_errand(struct tether *t, struct call *c)
 {
 	if (!errand_can_start(t->errand) || !call_is_waiting(c))
 		return;
-	/* Another thread may have read meanwhile. */
-	if (c->for_deputy.kind == LINK_CALL_CLAIM)
-		(void)claims_begin(&t->claims, &c->what, &c->for_deputy);
+	if (c->for_deputy.kind == LINK_CALL_CLAIM && !claims_begin(&t->claims, &c->for_deputy))
+		return;
 	if (c->verdict.kind == VERDICT_CALL)
 		errand_start_call(t->errand, &c->what, &c->for_deputy);
 	else
@@ -438,7 +439,8 @@ static void end_round_trip(struct tether *t)
 static void deliver_result(struct tether *t, const struct errand_result *r)
 {
 	const bool is_claim = r->call.kind == LINK_CALL_CLAIM;
-	const int64_t value = is_claim ? claims_finish(&t->claims, &r->call, r->value) : r->value;
+	const int64_t value =
+		is_claim ? claims_finish(&t->claims, &r->what, &r->call, r->value) : r->value;
 	const uint32_t flags =
 		r->is_for_group || (is_claim && !value) ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
 	struct call *c, *next;
@@ -450,7 +452,10 @@ static void deliver_result(struct tether *t, const struct errand_result *r)
 			return;
 		}
 	}
-	errand_await_caller(t->errand);
+	if (is_claim && claims_end_at_once(&t->claims, &r->call))
+		errand_end(t->errand);
+	else
+		errand_await_caller(t->errand);
 }
 
 static void advance_errand(struct tether *t)
@@ -640,6 +645,30 @@ static void advance(struct tether *t)
 		ev_timer_again(event_loop, &t->tick);
 }
 
+void tether_before_wait(struct tether *t)
+{
+	struct deputy_call claim;
+	const struct held_call *found;
+	struct held_call sleeper;
+
+	if (!job_copy_is_running(t->copy))
+		return;
+	found = errand_is_active(t->errand) ? nullptr : claims_find_sleeper(&t->claims, &claim);
+	sleeper = found ? *found : (struct held_call){};
+	if (found && errand_can_start(t->errand) && claims_begin(&t->claims, &claim))
+		errand_start_call(t->errand, &sleeper, &claim);
+	if (t->claims.must_look && !ev_is_active(&t->claims_look)) {
+		ev_timer_set(&t->claims_look, CLAIM_SECONDS, 0);
+		ev_timer_start(event_loop, &t->claims_look);
+	}
+	t->claims.must_look = false;
+}
+
+static void on_claims_look(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	advance(w->data);
+}
+
 static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct tether *t = w->data;
@@ -735,7 +764,7 @@ static void sort_call(struct tether *t, struct call *c)
 		c->verdict.kind = VERDICT_SIGNAL;
 	else if (c->what.number == SYS_sendto)
 		limit_datagrams(t, c);
-	else if (claims_begin(&t->claims, &c->what, &c->for_deputy))
+	else if (claims_find(&t->claims, &c->what, &c->for_deputy))
 		judge_claim(c);
 	else if (c->what.number == SYS_read && t->copy->spec->automatic)
 		judge_read(t, c);
@@ -809,7 +838,8 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	t->claims = (struct claims){.copy = copy, .streams = streams};
 	ev_timer_init(&t->tick, on_tick, 0, TICK_SECONDS);
 	ev_timer_init(&t->search, on_search_due, 0, 0);
-	t->tick.data = t->search.data = t;
+	ev_timer_init(&t->claims_look, on_claims_look, 0, 0);
+	t->tick.data = t->search.data = t->claims_look.data = t;
 	t->carried = carried;
 	t->queue = (struct call_queue){.on_call = on_call, .on_change = on_change, .arg = t};
 	t->pulls = (struct pulls){.copy = copy, .daemon = daemon, .carried = carried};

@@ -21,6 +21,8 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 			  struct streams *streams, struct carried *carried);
 /* Call it after carried_serve() while the job runs. */
 void tether_serve_sockets(struct tether *t);
+/* Call it after streams_take_messages(). */
+void tether_before_wait(struct tether *t);
 /* Sets the copy's view. Returns its filter, which lasts as long as @t, or NULL if it needs none. */
 const struct sock_fprog *tether_filter(struct tether *t);
 /* Takes the listener of such a filter. @tether is a struct tether. */
