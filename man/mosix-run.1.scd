@@ -342,7 +342,8 @@ ones can run in such gaps.
 Pipes and redirections work as usual, and no byte is lost or doubled when the job moves. The job consumes
 only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. Several jobs and other
 processes can read one pipe or file at the same time; each *read*(2) of a job then waits for its home. That covers
-standard input and the inherited numbers. If a job reads in another way, as through _/dev/stdin_, or shares a socket,
+standard input and the inherited numbers. A pipe that others have emptied may look readable until the job reads it.
+If a job reads in another way, as through _/dev/stdin_, or shares a socket,
 *mosix-run* fails when it notices that bytes were read twice. It cannot notice that in input which repeats itself.
 
 A file stays a file on every node. The job may share an output file with other programs, as after *2>&1* or in

@@ -176,6 +176,28 @@ given_up() {
 }
 try "a read that the job has given up takes no later input" given_up
 
+interrupted_claims() {
+	assert_eq "$(script <<-'SH'
+		seq 1000000 1006000 >list
+		dd bs=8 status=none <list | { sleep 1000 <&0 & idle=$!
+			mosix-run -n n2 bash -c 'dd bs=8 status=none <&0 & : >ready
+				while kill -STOP $! && sleep 0.01 && kill -CONT $!; do sleep 0.03; done 2>/dev/null' <&0 >copy &
+			await ready; save $! first; move $! n1; wait $!; kill $idle; }
+		cmp list copy && echo whole
+	SH
+	)" whole
+}
+try "stops, a checkpoint and a move do not disturb its claims" interrupted_claims
+
+second_writer() {
+	assert_eq "$(script <<-'SH'
+		mkfifo pipe; { echo a >pipe; await ready; echo b >pipe; : >go; } &
+		mosix-run -n n2 sh -c "$waits; xargs" <pipe
+	SH
+	)" 'a b'
+}
+try "a named pipe does not end before the job has read it" second_writer
+
 shared_restore() {
 	assert_eq "$(script <<-'SH'
 		seq 9 | { mosix-run -n n2 sh -c "read x; $waits; cat" <&0 >first & await ready; save $! saved; kill $!; wait; }

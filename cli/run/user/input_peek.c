@@ -24,6 +24,7 @@
 struct input_peek {
 	int fd;
 	bool is_socket;
+	bool is_named;     /* a new writer may come until the job has read all */
 	int copy[2], null; /* for a pipe: the target of tee(), and /dev/null */
 	int edges;         /* an epoll instance that reports each write; -1 until it is needed */
 	uint64_t removed;
@@ -52,6 +53,7 @@ struct input_peek *input_peek_new(int fd)
 	const bool is_socket = socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_STREAM;
 	struct input_peek *p;
 	struct stat st;
+	char first;
 
 	if (!is_socket && (fstat(fd, &st) < 0 || !S_ISFIFO(st.st_mode)))
 		return NULL;
@@ -62,6 +64,7 @@ struct input_peek *input_peek_new(int fd)
 		.fd = fd, .is_socket = is_socket, .copy = {-1, -1}, .null = -1, .edges = -1};
 	if (is_socket)
 		return p;
+	p->is_named = readlink(fd_link(fd).s, &first, 1) == 1 && first == '/';
 	p->null = open("/dev/null", O_WRONLY | O_CLOEXEC);
 	return p->null < 0 || pipe2(p->copy, O_CLOEXEC | O_NONBLOCK) < 0 ? input_peek_free(p) : p;
 }
@@ -179,7 +182,7 @@ ssize_t input_peek_read(struct input_peek *p, void *buf, size_t len)
 	p->caught_up = n == 0;
 	if (n != 0)
 		return n;
-	ended = has_no_writer(p);
+	ended = has_no_writer(p) && !(p->is_named && p->copied);
 	waiting = waiting_bytes(p);
 	p->stolen = waiting < p->copied;
 	/* Our pipe may be too small. If it cannot grow, the job's next read makes room. */

@@ -55,7 +55,7 @@ static const Mosix__Descriptor *find_file(const struct job_copy *c, const struct
 	return nullptr;
 }
 
-bool claims_find(const struct claims *c, const struct held_call *call, struct deputy_call *ret)
+bool claims_find(struct claims *c, const struct held_call *call, struct deputy_call *ret)
 {
 	const uint64_t *a = call->args;
 	const Mosix__Descriptor *d;
@@ -63,6 +63,7 @@ bool claims_find(const struct claims *c, const struct held_call *call, struct de
 	if (call->number != SYS_read && call->number != SYS_lseek &&
 	    (call->number != SYS_copy_file_range || a[1]))
 		return false;
+	claims_forget(c, call->tid);
 	d = find_file(c->copy, call);
 	if (!d && call->number == SYS_read && a[2]) {
 		d = find_shared(c->copy->spec,
@@ -111,14 +112,23 @@ static struct claimant *find_reader(struct claims *c, unsigned int stream, bool 
 	return nullptr;
 }
 
-static void add_reader(struct claims *c, struct claimant reader)
+void claims_forget(struct claims *c, pid_t tid)
 {
-	reader.reads = count_reads(reader.call.tid);
+	size_t kept = 0;
+
 	for (size_t i = 0; i < c->reader_count; i++)
-		if (c->readers[i].call.tid == reader.call.tid)
-			c->readers[i--] = c->readers[--c->reader_count];
-	if (reader.call.number == SYS_read && reader.reads && c->reader_count < CLAIMS_READERS_MAX)
-		c->readers[c->reader_count++] = reader;
+		if (c->readers[i].call.tid != tid)
+			c->readers[kept++] = c->readers[i];
+	c->reader_count = kept;
+}
+
+static void add_reader(struct claims *c, const struct held_call *call, unsigned int stream,
+		       bool may_sleep)
+{
+	const uint64_t reads = call && call->number == SYS_read ? count_reads(call->tid) : 0;
+
+	if (reads && c->reader_count < CLAIMS_READERS_MAX)
+		c->readers[c->reader_count++] = (struct claimant){*call, stream, reads, may_sleep};
 }
 
 /* Keeps all input behind @end from the job. */
@@ -204,16 +214,15 @@ static int finish_in_pipe(struct claims *c, const struct held_call *call, unsign
 {
 	const uint64_t position = result >> LINK_COUNT_BITS;
 	const uint64_t count = result & ((1u << LINK_COUNT_BITS) - 1);
-	struct claimant reader = {.call = *call, .stream = stream};
+	bool may_sleep;
 
 	if (!streams_drop_input(c->streams, stream, position))
 		return -EIO;
 	c->inputs[stream].end = position + count;
-	/* First, because the bytes may end a sleeper's read at once. */
-	reader.may_sleep = find_reader(c, stream, true) || count < call->args[2] ||
-			   streams_input_total(c->streams, stream) < position + count;
-	add_reader(c, reader);
-	set_gate(c, stream, reader.may_sleep ? position + count : UINT64_MAX);
+	may_sleep = !call || find_reader(c, stream, true) || count < call->args[2] ||
+		    streams_input_total(c->streams, stream) < position + count;
+	add_reader(c, call, stream, may_sleep);
+	set_gate(c, stream, may_sleep ? position + count : UINT64_MAX);
 	return 0;
 }
 
@@ -231,7 +240,7 @@ int claims_finish(struct claims *c, const struct held_call *call, const struct d
 	}
 	if (!d->has_inode)
 		return finish_in_pipe(c, call, stream, (uint64_t)result);
-	add_reader(c, (struct claimant){.call = *call, .stream = stream});
+	add_reader(c, call, stream, false);
 	if ((uint64_t)result == claim->args[2])
 		return 0;
 	return child_call("mosix-seek", move_offset, &seek, SEEK_MS) < 0 ? -EIO : 0;

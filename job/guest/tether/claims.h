@@ -3,7 +3,7 @@
  * Lets an ordinary job read a pipe or file that other processes may read at the same time.
  *
  * As always, the job has a copy of what waits in the pipe, or the file with an offset of its own.
- * So poll(), mmap() and checkpoints need nothing more. But each read() or lseek() is first a
+ * So poll(), mmap() and checkpoints need no held call. But each read() or lseek() is first a
  * *claim*: the deputy makes it on the real descriptor, and answers with the *position* at which
  * the job must make it too. The guest moves the job's offset there, or drops the copies before it.
  *
@@ -45,14 +45,19 @@ struct claims {
 /* Lists the descriptors whose calls the filter must hold, and returns their number. */
 uint8_t claims_list(const Mosix__JobSpec *spec, uint32_t ret[CLAIMS_FDS_MAX]);
 /* Returns false if the held @call needs no claim. */
-bool claims_find(const struct claims *c, const struct held_call *call, struct deputy_call *ret);
+bool claims_find(struct claims *c, const struct held_call *call, struct deputy_call *ret);
 /* Returns a sleeping read() that needs a claim now, or NULL. No claim may be under way. */
 const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call *ret);
 /* Call it just before the deputy is asked. Returns false if the @claim has to wait. */
 bool claims_begin(struct claims *c, struct deputy_call *claim);
-/* Takes the deputy's @result. Returns 0 if the @call may go on, or a negative errno for it. */
+/*
+ * Takes the deputy's @result. @call is the held call that is to go on, or NULL. Returns 0, or a
+ * negative errno for that call.
+ */
 int claims_finish(struct claims *c, const struct held_call *call, const struct deputy_call *claim,
 		  int64_t result);
+/* The call of this thread has not gone on after all. */
+void claims_forget(struct claims *c, pid_t tid);
 /* True if the result need not wait for an interrupted call: a claim of a pipe may be repeated. */
 bool claims_end_at_once(const struct claims *c, const struct deputy_call *claim);
 

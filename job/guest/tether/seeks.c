@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -30,10 +31,13 @@ bool seek_is_call(int number)
 static bool names_other_offset(const struct held_call *call, int fd)
 {
 	const off_t offset = (off_t)call->args[call->number == SYS_lseek ? 1 : 3];
+	struct stat st;
 
 	if (call->number != SYS_lseek)
 		return offset >= 0;
-	return offset != ((int)call->args[2] == SEEK_SET ? lseek(fd, 0, SEEK_CUR) : 0);
+	if ((int)call->args[2] != SEEK_SET)
+		return offset;
+	return offset != lseek(fd, 0, SEEK_CUR) || (fstat(fd, &st) == 0 && offset > st.st_size);
 }
 
 bool seek_prepare(const struct held_call *call)

@@ -438,21 +438,33 @@ static void end_round_trip(struct tether *t)
 
 static void deliver_result(struct tether *t, const struct errand_result *r)
 {
-	const bool is_claim = r->call.kind == LINK_CALL_CLAIM;
-	const int64_t value =
-		is_claim ? claims_finish(&t->claims, &r->what, &r->call, r->value) : r->value;
-	const uint32_t flags =
-		r->is_for_group || (is_claim && !value) ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
+	const uint32_t flags = r->is_for_group ? SECCOMP_USER_NOTIF_FLAG_CONTINUE : 0;
 	struct call *c, *next;
 
 	DL_FOREACH_SAFE (t->queue.calls, c, next) {
 		if (errand_is_for(t->errand, &c->what) &&
-		    call_queue_answer(&t->queue, c, flags ? 0 : value, flags)) {
+		    call_queue_answer(&t->queue, c, flags ? 0 : r->value, flags)) {
 			errand_end(t->errand);
 			return;
 		}
 	}
-	if (is_claim && claims_end_at_once(&t->claims, &r->call))
+	errand_await_caller(t->errand);
+}
+
+/* A freeze may have ended the call, or the claim was made for a sleeper. */
+static void deliver_claim(struct tether *t, const struct errand_result *r)
+{
+	const uint32_t go_on = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
+	struct call *c;
+	int error;
+
+	DL_FOREACH (t->queue.calls, c)
+		if (errand_is_for(t->errand, &c->what) && c->what.args[2] == r->what.args[2])
+			break;
+	error = claims_finish(&t->claims, c ? &c->what : nullptr, &r->call, r->value);
+	if (c && (!call_queue_answer(&t->queue, c, error, error ? 0 : go_on) || error))
+		claims_forget(&t->claims, r->what.tid);
+	if (c || claims_end_at_once(&t->claims, &r->call))
 		errand_end(t->errand);
 	else
 		errand_await_caller(t->errand);
@@ -464,7 +476,9 @@ static void advance_errand(struct tether *t)
 
 	if (!r)
 		errand_serve(t->errand);
-	else if (r->call.kind == LINK_CALL_POLL && awaited_input_is_call(r->what.number))
+	else if (r->call.kind == LINK_CALL_CLAIM)
+		deliver_claim(t, r);
+	else if (awaited_input_is_call(r->what.number))
 		end_round_trip(t);
 	else
 		deliver_result(t, r);
