@@ -340,11 +340,16 @@ ones can run in such gaps.
 # DESCRIPTORS
 
 Pipes and redirections work as usual, and no byte is lost or doubled when the job moves. The job consumes
-only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. Several jobs and other
-processes can read one pipe or file at the same time; each *read*(2) of a job then waits for its home. That covers
-standard input and the inherited numbers. A pipe that others have emptied may look readable until the job reads it.
-If a job reads in another way, as through _/dev/stdin_, or shares a socket,
-*mosix-run* fails when it notices that bytes were read twice. It cannot notice that in input which repeats itself.
+only the input that it reads, so *while read f; do mosix-run gzip "$f"; done* works. A named pipe ends only when the job has read its data.
+
+Several jobs and other processes can read one pipe or file at the same time. Each *read*(2) of such a job waits for its home.
+A pipe that the others have emptied may look readable until then. The job can get the same bytes as another reader in these cases:
+
+- It reads through _/dev/stdin_, through a duplicate other than standard input, or with *readv*(2) or *splice*(2).
+- The input is a socket.
+- The job has *--no-tether*, or is restored.
+
+*mosix-run* then fails, if it notices that. It cannot in input that repeats itself, or in what others have read before a restore.
 
 A file stays a file on every node. The job may share an output file with other programs, as after *2>&1* or in
 *{ a & mosix-run b; } >log*. Each of its writes then stays whole, and goes to the shared offset. Away from home, such a

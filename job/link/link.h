@@ -194,6 +194,7 @@ enum link_call {
 };
 
 #define LINK_WHENCE_SHIFT 8
+#define LINK_FOR_SLEEPER (1u << LINK_WHENCE_SHIFT) /* likewise in the first word, for a pipe */
 #define LINK_COUNT_BITS 17
 #define LINK_MODE_SHIFT 51
 #define LINK_SIZE_MASK ((INT64_C(1) << LINK_MODE_SHIFT) - 1)

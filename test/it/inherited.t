@@ -189,6 +189,28 @@ interrupted_claims() {
 }
 try "stops, a checkpoint and a move do not disturb its claims" interrupted_claims
 
+left_alone() {
+	assert_eq "$(script <<-'SH'
+		seq -f line-number-%g 1000 1199 >list
+		for rest in : 'await go'; do
+			rm -f ready go
+			{ cat list; $rest; } | { mosix-run -n n2 sh -c "$waits; while read x; do echo \$x; done" <&0 >out &
+				await ready; for _ in {1..100}; do read -r _; done; : >go; wait $!; }
+			tail -100 list | cmp - out && echo same
+		done
+	SH
+	)" $'same\nsame'
+}
+try "a job goes on behind a reader that has finished" left_alone
+
+killed_reader() {
+	assert_eq "$(script <<-'SH'
+		yes | { sleep 1000 <&0 & mosix-run -n n2 sh -c 'timeout 0.2 cat >/dev/null; echo done'; kill $!; }
+	SH
+	)" done
+}
+try "it is no failure if a process of the job is killed while it reads" killed_reader
+
 second_writer() {
 	assert_eq "$(script <<-'SH'
 		mkfifo pipe; { echo a >pipe; await ready; echo b >pipe; : >go; } &

@@ -34,6 +34,7 @@ struct input {
 	uint32_t wanted;   /* bytes of the next read, if it is on demand */
 	bool is_claimed;   /* see Descriptor.is_claimed */
 	uint64_t claims;
+	bool may_be_unread; /* the last demand or claim came from no call that is sure to read */
 	/* The job may have opened the file itself, so the deputy leaves its offset alone. */
 	bool is_reopened;
 	bool has_offset; /* the job has opened it, and has left it at @offset */
@@ -103,7 +104,7 @@ void inputs_add(struct inputs *all, const Mosix__Descriptor *from)
 	in->followed = in->asked = in->told = in->from->start_offset;
 	if (from->on_demand) {
 		in->peek = input_peek_free(in->peek);
-		in->on_demand = true;
+		in->on_demand = in->may_be_unread = true;
 	}
 }
 
@@ -399,6 +400,16 @@ static uint64_t claim_from_pipe(struct inputs *all, unsigned int stream, size_t 
 	return position;
 }
 
+/* Short claims may have matched by chance, in copies of what others have read. */
+static bool has_true_copies(const struct inputs *all, unsigned int stream)
+{
+	const struct input *in = &all->by_stream[stream];
+	const uint64_t start = MAX(in->demanded, endpoint_taken(all->ep, stream));
+
+	return !in->peek || start >= in->read ||
+	       input_peek_matches(in->peek, endpoint_put_bytes(all->ep, stream, start), in->ended);
+}
+
 int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 {
 	const unsigned int stream = (uint8_t)args[0];
@@ -411,11 +422,12 @@ int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 		result = (uint64_t)claim_from_file(all, in, (int)(args[0] >> LINK_WHENCE_SHIFT) - 1,
 						   args[1], (off_t)args[2]);
 	} else {
+		in->may_be_unread = args[0] & LINK_FOR_SLEEPER;
 		result = claim_from_pipe(all, stream, MIN(args[1], CLAIM_MAX), args[2]);
 		result = result << LINK_COUNT_BITS | (MAX(in->demanded, result) - result);
 	}
 	if (++in->claims >= FIRST_LOOK_CLAIMS && stdc_has_single_bit(in->claims))
-		in->is_claimed = open_file_has_rival(in->from->fd);
+		in->is_claimed = open_file_has_rival(in->from->fd) || !has_true_copies(all, stream);
 	return (int64_t)result;
 }
 
@@ -423,7 +435,7 @@ int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 static void check_demanded(struct inputs *all, const struct input *in, uint64_t taken,
 			   bool has_exited)
 {
-	if (!has_exited || taken >= in->demanded)
+	if (!has_exited || !in->may_be_unread || taken >= in->demanded)
 		return;
 	all->has_failed = true;
 	voice_say(all->voice,

@@ -222,3 +222,11 @@ void input_peek_restart(struct input_peek *p, size_t copied)
 	p->caught_up = p->stolen = false;
 	note_head(p);
 }
+
+bool input_peek_matches(const struct input_peek *p, const uint8_t *copies, bool has_ended)
+{
+	_cleanup_free_ uint8_t *now = malloc(p->copied);
+
+	return now && look(p, 0, now, p->copied) == (ssize_t)p->copied &&
+	       !memcmp(now, copies, p->copied) && (!has_ended || waiting_bytes(p) == p->copied);
+}

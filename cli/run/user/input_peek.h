@@ -32,5 +32,8 @@ ssize_t input_peek_read(struct input_peek *p, void *buf, size_t len);
 bool input_peek_remove(struct input_peek *p, uint64_t total);
 /* Counts from 0 again, after the caller has read the input itself. The job keeps @copied bytes. */
 void input_peek_restart(struct input_peek *p, size_t copied);
+/* True if the input begins with these copies of the job, and has no more if the stream @has_ended.
+ */
+bool input_peek_matches(const struct input_peek *p, const uint8_t *copies, bool has_ended);
 
 #endif

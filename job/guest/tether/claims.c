@@ -158,7 +158,7 @@ const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call
 		if (!held_call_of(reader->call.tid, &now))
 			continue;
 		reader->may_sleep = now.number == SYS_read && now.args[0] == reader->call.args[0];
-		*ret = (struct deputy_call){LINK_CALL_CLAIM, {s, now.args[2]}};
+		*ret = (struct deputy_call){LINK_CALL_CLAIM, {s | LINK_FOR_SLEEPER, now.args[2]}};
 		if (reader->may_sleep)
 			return &reader->call;
 	}
