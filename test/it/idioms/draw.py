@@ -61,6 +61,7 @@ TOPICS = {
     "inspect": Topic(JOBS + SPREAD, {"inspect": 4, "seek": 1, "move": 1}, {"redirect": 1}, choices=LOGS),
     "readers": Topic(JOBS, {"readers": 1}, choices={"readers": {"by": ["read", "poll"]}}),
     "copy-readers": Topic(JOBS, {"readers": 1}, choices={"readers": {"by": ["copy", "path"]}}),
+    "racing": Topic(JOBS, probes={"probes.racing_readers": {"source": ["pipe", "pipe", "file"], "seed": range(1000)}}),
     "growing": Topic(JOBS + SPREAD, probes={"probes.growing_input": {}}),
     "pipe": Topic(JOBS + SPREAD, probes={"probes.unread_output": {"group": [20, 33, 50]}, "probes.lost_reader": {}}),
     # Effects arrive in order.

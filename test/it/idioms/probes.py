@@ -8,12 +8,14 @@ import errno
 import fcntl
 import mmap
 import os
+import random
 import select
 import signal
 import struct
 import sys
 import termios
 import time
+from collections import Counter
 from collections.abc import Callable
 
 from helpers import execute, leave, line, say, wait
@@ -131,6 +133,46 @@ def read_in_turn(name: str) -> None:
     store(f"{name}.ready")
     await_file(f"{name}.turn")
     say("the worker has", line(0))
+
+
+def racing_readers(name: str, place: str, source: str, seed: int) -> None:
+    """Two workers and the caller read one input without a lock, and each byte reaches one of them."""
+    rng = random.Random(seed)
+    size = rng.choice([1, 7, 400, 4096, 200000])
+    data = b"".join(b"the-same-start-%d\n" % number for number in range(min(15 * size, 100000)))
+    if source == "file":
+        store(name, data.decode())
+        reader = os.open(name, os.O_RDONLY)
+    else:
+        reader, writer = os.pipe()
+    workers = [launch(place, read_share, f"{name}.{i}", size, rng.random(), fds={0: reader}) for i in range(2)]
+    if source != "file":
+        workers.append(launch("near", feed, data, size, rng.random(), fds={1: writer}))
+        os.close(writer)
+    await_file(f"{name}.0", workers[0])
+    store(f"move.{name}")
+    os.dup2(reader, 0)
+    read_share(f"{name}.2", size, rng.random())
+    statuses = [wait(worker) for worker in workers[:2]]
+    rest = b"".join(iter(lambda: os.read(0, 65536), b""))
+    shares = rest + "".join(load(f"{name}.{i}") for i in range(3)).encode()
+    say("statuses", statuses + [wait(worker) for worker in workers[2:]], "whole", Counter(shares) == Counter(data))
+
+
+def feed(data: bytes, size: int, seed: float) -> None:
+    rng, rest = random.Random(seed), memoryview(data)
+    while rest:
+        rest = rest[os.write(1, rest[:rng.randint(1, 4 * size)]):]
+        time.sleep(rng.choice([0, 0, 0.002]))
+
+
+def read_share(name: str, size: int, seed: float) -> None:
+    rng = random.Random(seed)
+    with open(name, "wb") as share:
+        for _ in range(rng.choice([3, 40, 10000])):
+            if not share.write(os.read(0, rng.randint(1, size))):
+                return
+            time.sleep(rng.choice([0, 0, 0.001]))
 
 
 def unread_output(name: str, place: str, group: int) -> None:
