@@ -55,3 +55,8 @@ struct held_fd_name held_call_fd_name(const struct held_call *call, uint64_t fd)
 	(void)!readlink(proc_path(call->tid, "fd/%u", (uint32_t)fd).s, name.s, sizeof(name.s) - 1);
 	return name;
 }
+
+bool held_call_is_nonblocking(const struct held_call *call)
+{
+	return proc_fd_number(call->tid, (int)call->args[0], "\nflags:", 8) & O_NONBLOCK;
+}

@@ -28,5 +28,7 @@ struct held_fd_name {
 
 /* Returns the start of the name that /proc has for one of its descriptors, or "". */
 struct held_fd_name held_call_fd_name(const struct held_call *call, uint64_t fd);
+/* True if its first argument is a descriptor with O_NONBLOCK. */
+bool held_call_is_nonblocking(const struct held_call *call);
 
 #endif

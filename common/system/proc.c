@@ -249,6 +249,15 @@ bool proc_fds_next(struct proc_fds *f)
 	return false;
 }
 
+uint64_t proc_fd_number(pid_t pid, int fd, const char *label, int base)
+{
+	_cleanup_free_ char *info = nullptr;
+	char name[32];
+
+	snprintf(name, sizeof(name), "fdinfo/%d", fd);
+	return proc_read(pid, name, &info) < 0 ? 0 : number_after(info, label, base);
+}
+
 bool proc_fds_is(const struct proc_fds *f, const char *target)
 {
 	char link[PATH_MAX];

@@ -39,6 +39,8 @@ struct proc_path proc_path(pid_t pid, const char *fmt, ...) __attribute__((forma
 
 /* Reads /proc/PID/@name, of at most 64 KiB. The caller frees *@ret. */
 int proc_read(pid_t pid, const char *name, char **ret);
+/* Returns the number behind @label in the fdinfo of a descriptor, or 0. */
+uint64_t proc_fd_number(pid_t pid, int fd, const char *label, int base);
 /* Opens /proc/PID/@name for reading, and returns the descriptor. */
 int proc_open(pid_t pid, const char *name);
 /* This waits while the process is in execve(), as do its links in /proc. The file status does not.

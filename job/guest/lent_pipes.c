@@ -231,14 +231,8 @@ unsigned int lent_pipes_replace_input(int *fd)
 /* If a restored job's caller has left a descriptor out, the deputy may use that number itself. */
 static bool is_inherited_output(uint32_t number)
 {
-	_cleanup_free_ char *info = NULL;
-	char name[32];
-	uint64_t flags;
+	const uint64_t flags = proc_fd_number(deputy_fds_pid(), (int)number, "\nflags:", 8);
 
-	snprintf(name, sizeof(name), "fdinfo/%u", number);
-	if (proc_read(deputy_fds_pid(), name, &info) < 0)
-		return false;
-	flags = number_after(info, "\nflags:", 8);
 	return (flags & O_ACCMODE) != O_RDONLY && !(flags & O_CLOEXEC);
 }
 

@@ -369,11 +369,12 @@ uint64_t carried_fence(struct carried *c)
 {
 	if (!lane_epoch(c->lane) || job_copy_is_at_home(c->copy))
 		return 0;
-	for (struct carried_entry *e = NULL; (e = carried_next(c, e));)
-		if (e->mode == CARRIED_SHARED)
-			socket_flow_flush(&e->flow);
 	if (job_copy_is_running(c->copy))
 		carried_flush(c);
+	/* A window may be too small for many short writes that the real socket would take. */
+	for (struct carried_entry *e = NULL; (e = carried_next(c, e));)
+		if (e->mode == CARRIED_SHARED || (e->flow.has_turn && !carried_is_blocked(c)))
+			socket_flow_flush(&e->flow);
 	if (lane_mark(c->lane) != c->fences.lane_mark) {
 		carried_ask(c, (struct lane_record){.kind = LANE_SYNC}, on_fence, c);
 		c->fences.lane_mark = lane_mark(c->lane);

@@ -123,16 +123,6 @@ static int remove_decoy(void *call)
 											   : 0;
 }
 
-static bool is_nonblocking(const struct held_call *call)
-{
-	_cleanup_free_ char *info = NULL;
-	char name[32];
-
-	snprintf(name, sizeof(name), "fdinfo/%d", (int)call->args[0]);
-	return proc_read(call->tid, name, &info) == 0 &&
-	       number_after(info, "\nflags:", 8) & O_NONBLOCK;
-}
-
 static uint64_t cpu_ticks(pid_t tid)
 {
 	_cleanup_free_ char *text = NULL;
@@ -171,7 +161,7 @@ static int advance_accept(struct socket_calls *s, const struct held_call *call)
 	a->has_decoy = false;
 	has_client = stand_in_has_client(&l->stand_in);
 	/* The job may know of a client whose knock is still on its way. */
-	if (!has_client && !a->has_asked && is_nonblocking(call))
+	if (!has_client && !a->has_asked && held_call_is_nonblocking(call))
 		a->has_knock = a->has_asked = true;
 	if (!has_client && a->has_knock)
 		ask_for_client(s, l);
@@ -179,7 +169,7 @@ static int advance_accept(struct socket_calls *s, const struct held_call *call)
 	if (a->is_awaited)
 		return SOCKET_CALL_WAITS;
 	a->has_asked = false;
-	if (!has_client && is_nonblocking(call))
+	if (!has_client && held_call_is_nonblocking(call))
 		return -EAGAIN;
 	/* If only this thread has called, its earlier call was interrupted. */
 	if (a->surplus <= 0 || a->caller == call->tid)

@@ -57,13 +57,8 @@ static bool is_in_vfork(pid_t pid)
 const struct carried_entry *trapped_call_find_kept(const struct carried *c,
 						   const struct held_call *call)
 {
-	_cleanup_free_ char *info = NULL;
-	char file[32];
-
-	snprintf(file, sizeof(file), "fdinfo/%d", (int)call->args[0]);
-	return proc_read(call->tid, file, &info) < 0
-		       ? NULL
-		       : carried_find_inode(c, number_after(info, "\nino:", 10), false);
+	return carried_find_inode(c, proc_fd_number(call->tid, (int)call->args[0], "\nino:", 10),
+				  false);
 }
 
 /*

@@ -47,6 +47,7 @@
 #define QUICK_FREEZE_MS 10 /* after which a thread may be waiting for the guest */
 #define UNLOCK_MS 200      /* for which the frozen threads wait for one that unlocks */
 /* How long a job that comes home may stay frozen for its output; see await_output(). */
+#define REFREEZE_MS 100
 #define OUTPUT_MS 100
 #define FILE_OUTPUT_MS 3000 /* more for a file, which has no reader that could hold it up */
 #define LOCKED_OUTPUT_MS TEST_NUMBER("source/output-ms", 3000)
@@ -965,6 +966,13 @@ static void tidy_up(struct guest *g, const struct guest_event *ev)
 			 jobid_str(g->copy.job).s, strerror(-r));
 }
 
+/* criu thaws the job. A thread that has gone on may wait for us, and would then never stop. */
+static bool is_still_frozen(const struct guest *g)
+{
+	return cgroup_is_freeze_requested(g->copy.cgroup) &&
+	       calls_wait_frozen(g->copy.cgroup, &source.waits, REFREEZE_MS) == 0;
+}
+
 /* A dump changes the original too. */
 static void undo_dump(struct guest *g)
 {
@@ -975,7 +983,8 @@ static void undo_dump(struct guest *g)
 	if (own_settings_put_back(&source.settings, g->copy.cgroup, FREEZE_MS) < 0)
 		daemon_tell_user(g->daemon, "a process may have stopped ignoring SIGTRAP");
 	/* criu has put waiting threads before their calls, where a signal would not end those. */
-	if (source.has_begun_dump && calls_shorten(g->copy.cgroup, &(struct call_waits){0}) < 0)
+	if (source.has_begun_dump && is_still_frozen(g) &&
+	    calls_shorten(g->copy.cgroup, &(struct call_waits){0}) < 0)
 		daemon_tell_user(g->daemon,
 				 "a thread could not be put back into its system call, so "
 				 "a signal from the time of the dump may not wake it");

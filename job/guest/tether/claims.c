@@ -167,15 +167,6 @@ const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call
 
 /* -------------------------------------------------------------------------------- a claim */
 
-static uint64_t find_offset(pid_t init, uint32_t number)
-{
-	_cleanup_free_ char *info = nullptr;
-	char name[32];
-
-	snprintf(name, sizeof(name), "fdinfo/%u", number);
-	return proc_read(init, name, &info) < 0 ? 0 : number_after(info, "pos:", 10);
-}
-
 bool claims_begin(struct claims *c, struct deputy_call *claim)
 {
 	const unsigned int stream = (uint8_t)claim->args[0];
@@ -183,7 +174,7 @@ bool claims_begin(struct claims *c, struct deputy_call *claim)
 	const struct claimed *in = &c->inputs[stream];
 
 	forget_returned(c);
-	claim->args[2] = d->has_inode ? find_offset(c->copy->init, d->number)
+	claim->args[2] = d->has_inode ? proc_fd_number(c->copy->init, (int)d->number, "pos:", 10)
 				      : streams_input_position(c->streams, stream);
 	/* Another thread has yet to take what it has claimed. */
 	if (find_reader(c, stream, false) && (d->has_inode || claim->args[2] < in->end)) {

@@ -166,8 +166,9 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 	c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
 	if (fetched == FETCHED_NEEDS_HOME)
 		c->verdict = SHARED_PIPE;
-	/* A poll() without a wait must find the input that is there. */
-	if (fetched == FETCHED_FOR_POLL) {
+	/* A call without a wait must find the input that is there. */
+	if (fetched == FETCHED_FOR_POLL ||
+	    (fetched == FETCHED_FOR_READ && held_call_is_nonblocking(&c->what))) {
 		c->verdict.kind = VERDICT_CALL;
 		c->for_deputy = (struct deputy_call){LINK_CALL_POLL, {LINK_CONTROL}};
 		c->round_trips = INPUT_ROUND_TRIPS;
