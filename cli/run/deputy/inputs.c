@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/run/user/input_peek.h"
 #include "cli/run/user/open_file.h"
+#include "cli/run/user/shared_offset.h"
 #include "common/fd.h"
 
 #define READ_SIZE (128u << 10)
@@ -39,8 +39,7 @@ struct input {
 	bool is_reopened;
 	bool has_offset; /* the job has opened it, and has left it at @offset */
 	off_t offset;
-	off_t followed;    /* the job's offset, as far as we have moved the user's file for it */
-	off_t asked, told; /* its position at the last claim, and our answer */
+	struct shared_offset shared;
 };
 
 struct inputs {
@@ -101,7 +100,7 @@ void inputs_add(struct inputs *all, const Mosix__Descriptor *from)
 	in->is_claimed = from->is_claimed && (in->peek || in->is_reopened);
 	if (from->has_path)
 		in->from->start_offset = (off_t)from->offset;
-	in->followed = in->asked = in->told = in->from->start_offset;
+	in->shared.followed = in->shared.asked = in->shared.told = in->from->start_offset;
 	if (from->on_demand) {
 		in->peek = input_peek_free(in->peek);
 		in->on_demand = in->may_be_unread = true;
@@ -299,49 +298,10 @@ void inputs_note_offset(struct inputs *all, unsigned int stream, uint64_t offset
 	all->by_stream[stream].offset = (off_t)offset;
 }
 
-/* Moves the user's file to where the job has come by itself. */
 static void follow_job(struct inputs *all, struct input *in, off_t offset)
 {
-	/* A job that still stands where it has asked has not made its last call. */
-	const off_t end = offset == in->asked && offset != in->followed ? in->told : offset;
-
-	if (end == in->followed)
-		return;
-	if (lseek(in->from->fd, 0, SEEK_CUR) == in->followed)
-		lseek(in->from->fd, end, SEEK_SET);
-	else
+	if (!shared_offset_follow(&in->shared, in->from->fd, offset))
 		say_doubled(all, "file");
-	in->followed = end;
-}
-
-/* One relative seek is as indivisible as a read, and tells where it has begun. */
-static off_t claim_from_file(struct inputs *all, struct input *in, int whence, uint64_t argument,
-			     off_t position)
-{
-	const int fd = in->from->fd;
-	const bool reads = whence < 0;
-	off_t step = (off_t)argument, end;
-	struct stat st = {};
-
-	follow_job(all, in, position);
-	in->asked = position;
-	in->told = lseek(fd, 0, SEEK_CUR);
-	if (reads) {
-		(void)fstat(fd, &st);
-		step = (off_t)MIN(argument, (uint64_t)MAX(st.st_size - in->told, 0));
-		whence = SEEK_CUR;
-	}
-	end = lseek(fd, step, whence);
-	if (end >= 0 && whence == SEEK_CUR)
-		in->told = end - step;
-	/* Another reader has come first, and has left less. */
-	if (reads && end > st.st_size) {
-		step = MIN(end - st.st_size, step);
-		lseek(fd, -step, SEEK_CUR);
-		end -= step;
-	}
-	in->followed = end < 0 ? in->told : end;
-	return in->told;
 }
 
 /*
@@ -419,8 +379,10 @@ int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 	if (!in->is_claimed)
 		return -EBADF;
 	if (in->is_reopened) {
-		result = (uint64_t)claim_from_file(all, in, (int)(args[0] >> LINK_WHENCE_SHIFT) - 1,
-						   args[1], (off_t)args[2]);
+		follow_job(all, in, (off_t)args[2]);
+		result = (uint64_t)shared_offset_claim(&in->shared, in->from->fd, (off_t)args[2],
+						       (int)(args[0] >> LINK_WHENCE_SHIFT) - 1,
+						       args[1]);
 	} else {
 		in->may_be_unread = args[0] & LINK_FOR_SLEEPER;
 		result = claim_from_pipe(all, stream, MIN(args[1], CLAIM_MAX), args[2]);

@@ -138,7 +138,7 @@ static void set_gate(struct claims *c, unsigned int stream, uint64_t end)
 	streams_limit_input(c->streams, stream, end);
 }
 
-const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call *ret)
+bool claims_find_sleeper(struct claims *c, struct held_call *ret_call, struct deputy_call *ret)
 {
 	for (unsigned int s = 0; s < LINK_STREAM_END; s++) {
 		const struct claimed *in = &c->inputs[s];
@@ -159,10 +159,11 @@ const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call
 			continue;
 		reader->may_sleep = now.number == SYS_read && now.args[0] == reader->call.args[0];
 		*ret = (struct deputy_call){LINK_CALL_CLAIM, {s | LINK_FOR_SLEEPER, now.args[2]}};
+		*ret_call = reader->call;
 		if (reader->may_sleep)
-			return &reader->call;
+			return true;
 	}
-	return nullptr;
+	return false;
 }
 
 /* -------------------------------------------------------------------------------- a claim */

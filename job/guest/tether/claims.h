@@ -46,8 +46,8 @@ struct claims {
 uint8_t claims_list(const Mosix__JobSpec *spec, uint32_t ret[CLAIMS_FDS_MAX]);
 /* Returns false if the held @call needs no claim. */
 bool claims_find(struct claims *c, const struct held_call *call, struct deputy_call *ret);
-/* Returns a sleeping read() that needs a claim now, or NULL. No claim may be under way. */
-const struct held_call *claims_find_sleeper(struct claims *c, struct deputy_call *ret);
+/* True if a sleeping read() needs a claim now. No claim may be under way. */
+bool claims_find_sleeper(struct claims *c, struct held_call *ret_call, struct deputy_call *ret);
 /* Call it just before the deputy is asked. Returns false if the @claim has to wait. */
 bool claims_begin(struct claims *c, struct deputy_call *claim);
 /*

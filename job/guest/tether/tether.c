@@ -663,14 +663,12 @@ static void advance(struct tether *t)
 void tether_before_wait(struct tether *t)
 {
 	struct deputy_call claim;
-	const struct held_call *found;
 	struct held_call sleeper;
 
 	if (!job_copy_is_running(t->copy))
 		return;
-	found = errand_is_active(t->errand) ? nullptr : claims_find_sleeper(&t->claims, &claim);
-	sleeper = found ? *found : (struct held_call){};
-	if (found && errand_can_start(t->errand) && claims_begin(&t->claims, &claim))
+	if (!errand_is_active(t->errand) && claims_find_sleeper(&t->claims, &sleeper, &claim) &&
+	    errand_can_start(t->errand) && claims_begin(&t->claims, &claim))
 		errand_start_call(t->errand, &sleeper, &claim);
 	if (t->claims.must_look && !ev_is_active(&t->claims_look)) {
 		ev_timer_set(&t->claims_look, CLAIM_SECONDS, 0);
