@@ -43,7 +43,7 @@ home lacks the memory.
 
 If the job read from pipes, supply the same input from the beginning;
 the restore skips what the job has already read. A file on standard input goes on where it
-was. The job cannot seek in its new standard output, so a program that does, such as *zip*(1),
+was. The job gets its new standard output as a pipe, so a program that seeks in its output, as *zip*(1) does,
 needs *--same-output*.
 
 A checkpoint outlives an upgrade or a new system disk. One from an early release may need the file

@@ -241,7 +241,7 @@ and free memory.
 	have the same input open. Bytes that the job does not read are lost, and a file appears as a pipe.
 
 *--pipe-output*
-	Give the job a pipe even if standard output or error is a file.
+	Give the job a pipe even if standard output or error is a file; *--checkpoint-every* implies this.
 	Away from home, a pipe is faster for many small writes. It also spares programs that watch the
 	file an IN_CLOSE_WRITE at each move.
 
@@ -368,11 +368,9 @@ In a few cases the job gets a pipe in place of a file, and a seek then fails wit
 
 - The file is its input, and is deleted or lies in _/dev/shm_ or _/run_.
 - The file lies in _same_trees_.
+- The job is away with *--no-tether*, and shares the file.
 - The job has *--spread*, and the file is its standard error alone, or other programs write at the same offset.
-- The job has *--pipe-output*, or has *--spread* and is restored.
-
-A seek fails in the same way if the job is restored, has *--checkpoint-every*, or shares the file away from home with *--no-tether*.
-In the first two cases, each write waits for *mosix-run* at home too; *--pipe-output* is faster.
+- The file is its output, and the job is restored, or has *--pipe-output* or *--checkpoint-every*.
 
 With *--spread* and *2>&1*, the messages of *mosix-run* may wait until the job's end.
 

@@ -133,24 +133,10 @@ bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream)
 	return false;
 }
 
-static const Mosix__Descriptor *find_offered(const Mosix__JobSpec *s, unsigned int stream)
-{
-	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)
-		if (s->descriptors[i]->lends_file && s->descriptors[i]->source == stream)
-			return s->descriptors[i];
-	return nullptr;
-}
-
-/* A job inside a restored family keeps its deputy. */
-bool descriptor_spec_hides_offsets(const Mosix__JobSpec *s)
-{
-	return !s->parent && (s->checkpoint_every || s->restore_file);
-}
-
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream)
 {
 	if (!s->automatic)
-		return find_offered(s, stream);
+		return s->tethered && descriptor_spec_find_lent(s, stream);
 	return s->exact_streams && stream != LINK_CONTROL && !link_is_input(stream) &&
 	       descriptor_spec_is_file(s, stream);
 }
@@ -166,14 +152,17 @@ int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream)
 
 const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream)
 {
-	return descriptor_spec_hides_offsets(s) ? nullptr : find_offered(s, stream);
+	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)
+		if (s->descriptors[i]->lends_file && s->descriptors[i]->source == stream)
+			return s->descriptors[i];
+	return nullptr;
 }
 
 bool descriptor_spec_has_lent(const Mosix__JobSpec *s)
 {
-	for (size_t i = 0; i < s->n_descriptors; i++)
+	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)
 		if (s->descriptors[i]->lends_file)
-			return descriptor_spec_find_lent(s, s->descriptors[i]->source);
+			return true;
 	return false;
 }
 

@@ -19,8 +19,6 @@ unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd);
 bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream);
 /* True if the job gets a relayed file for it (job/guest/relayed_files.h), or else a lent one. */
 bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream);
-/* True if no relayed file of the job can seek, because a restore may write to another file. */
-bool descriptor_spec_hides_offsets(const Mosix__JobSpec *s);
 /* Returns the deputy's descriptor of that file, or -1. A checkpoint of 0.9 lacks this fact. */
 int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream);
 /* Returns the descriptor whose file the job has at home for @stream (job/guest/lent_files.h). */

@@ -364,10 +364,6 @@ static void do_setattr(struct relayed_files *r, const struct relayed_request *q)
 	const struct fuse_setattr_in *in = q->body;
 	struct request head = {.call = LINK_CALL_TOUCH, .second = UTIME_OMIT};
 
-	if (in->valid & FATTR_SIZE && descriptor_spec_hides_offsets(r->mount.copy->spec)) {
-		reply_error(r, q, -EINVAL);
-		return;
-	}
 	if (in->valid & FATTR_SIZE)
 		r->files[q->stream].own_end = in->size;
 	if (in->valid & FATTR_SIZE)
@@ -477,8 +473,7 @@ static void do_open(struct relayed_files *r, const struct relayed_request *q)
 		reply_error(r, q, -EACCES);
 		return;
 	}
-	if (r->is_inheriting || is_being_restored(r->mount.copy) ||
-	    descriptor_spec_hides_offsets(r->mount.copy->spec)) {
+	if (r->is_inheriting || is_being_restored(r->mount.copy)) {
 		out.fh = OPENED_SHARED;
 		out.open_flags |= FOPEN_NONSEEKABLE;
 	}
@@ -530,7 +525,7 @@ static bool appends(const Mosix__JobSpec *spec, unsigned int stream)
 int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
 {
 	const Mosix__JobSpec *spec = r->mount.copy->spec;
-	const unsigned int stream = *fd < 0 || (!spec->n_file_fds && !spec->restore_file)
+	const unsigned int stream = *fd < 0 || !spec->n_file_fds
 					    ? LINK_CONTROL
 					    : stdio_find_stream(r->mount.stdio, fd_link(*fd).s);
 	int result;

@@ -24,7 +24,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
-#include "job/container/descriptor_spec.h"
 #include "job/guest/event_loop.h"
 
 #define DIR_INODE 2
@@ -102,14 +101,10 @@ static void answer(const struct relayed_mount *m, const struct fuse_in_header *h
 {
 	static const struct fuse_statfs_out disk = {
 		.st = {.bsize = PAGE_BYTES, .namelen = NAME_MAX}};
-	/* Without an offset, an open with O_TRUNC must leave the file alone, as it does a pipe. */
-	const uint32_t own_truncation =
-		descriptor_spec_hides_offsets(m->copy->spec) ? FUSE_ATOMIC_O_TRUNC : 0;
-	const struct fuse_init_out terms = {
+	static const struct fuse_init_out terms = {
 		.major = FUSE_KERNEL_VERSION,
 		.minor = FUSE_KERNEL_MINOR_VERSION,
-		.flags = FUSE_BIG_WRITES | FUSE_MAX_PAGES | FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS |
-			 own_truncation,
+		.flags = FUSE_BIG_WRITES | FUSE_MAX_PAGES | FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS,
 		.max_write = RELAYED_PART_MAX,
 		.max_pages = RELAYED_PAGES,
 	};

@@ -31,7 +31,7 @@ gives() {
 }
 
 redirections() {
-	gives $'file\nfile\nfile\nfile\npipe\nfile' <<-'SH'
+	gives $'file\nfile\nfile\nfile\npipe\npipe' <<-'SH'
 		mosix-run -n n1 job 'say(kind())' >log 2>&1
 		mosix-run -n n1 job 'say(kind(2), fd=2)' 2>>log
 		{ mosix-run -n n1 job 'say(kind(), fd=3); say(kind(3), fd=3)' 3>&1 & wait $!; } >shared
@@ -169,26 +169,6 @@ restores() {
 	SH
 }
 try "a restore cuts from the log what the job has written since" restores
-
-# Each line of the job is in the log when its write returns, and stays whole beside those of the script.
-without_offset() {
-	gives $'0 missed, 0 torn, Illegal seek\n0 missed, 0 torn, Illegal seek' <<-SH
-		rival() { until [ -e result ]; do echo rival; done; cat result >&3; }
-		exec 3>&1
-		{ mosix-run -n $1 --checkpoint-every 1h job 'stop("1"); missed = 0
-		for n in range(40):
-		    os.write(os.open("/dev/stdout", os.O_WRONLY | os.O_TRUNC) if n % 2 else 1, b"x" * 70000 + b"%d\\n" % n)
-		    missed += b"x%d\\n" % n not in open("log", "rb").read()
-		torn = sum(len(line) < 70000 for line in open("log") if line[0] == "x")
-		try: os.lseek(1, 0, os.SEEK_SET)
-		except OSError as e: print(missed, "missed,", torn, "torn,", e.strerror, file=open("new", "w")); os.rename("new", "result")' &
-			at 1 mosixctl checkpoint -q \$! saved; rival; wait \$!; } >log 2>&1
-		rm result
-		{ mosix-run -n $1 --restore saved --overwrite & rival; wait \$!; } >log 2>&1
-	SH
-}
-try "a job with checkpoints, and its restore, have an output file that cannot seek" without_offset n1
-try "so they do away from home" without_offset n2
 
 attributes() {
 	gives $'same\nsame' <<-'SH'

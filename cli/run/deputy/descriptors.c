@@ -16,13 +16,11 @@ static bool may_stay_at_home(const struct run_opts *o, struct nodes *nodes)
 int descriptors_find(struct user_descriptors *ud, const struct run_opts *o,
 		     const struct user_io *io, struct nodes *nodes, struct err *e)
 {
-	/* A restored job cannot seek in its output, so one that expects a restore must not begin.
-	 */
+	/* A restored job gets a pipe, so one that expects a restore must not begin to seek. */
 	struct descriptor_rules rules = {.may_stay = true,
 					 .reopen_input = !o->read_ahead,
 					 .reopen_output = !o->pipe_output && !o->checkpoint_every,
 					 .reopen_mixed = o->spread,
-					 .offers_files = !o->automatic && !o->pipe_output,
 					 .claims = !o->automatic && !o->read_ahead && !o->no_tether,
 					 .above_2 = !o->close_fds,
 					 .automatic = o->automatic,
@@ -32,7 +30,7 @@ int descriptors_find(struct user_descriptors *ud, const struct run_opts *o,
 	if (!o->inherits)
 		return 0;
 	if (o->restore_head)
-		return user_descriptors_like(ud, io, rules, o->restore_head->fields->spec, e);
+		return user_descriptors_like(ud, o->restore_head->fields->spec, e);
 	r = user_descriptors_find(ud, io, rules, e);
 	if (o->automatic)
 		return r < 0 || !ud->first_real

@@ -319,7 +319,7 @@ static void mark_lent_files(struct user_descriptors *ud)
 		struct stat st;
 
 		if (d->kind == KIND(STREAM) && !link_is_input(d->source) && !d->has_path &&
-		    d->flags != MISSING && fstat((int)d->number, &st) == 0 && S_ISREG(st.st_mode))
+		    fstat((int)d->number, &st) == 0 && S_ISREG(st.st_mode))
 			d->has_lends_file = d->lends_file = true;
 	}
 }
@@ -354,7 +354,7 @@ int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 	for (size_t i = 0; ok && i < s.count; i++)
 		ok = classify(&s, &s.all[i]);
 	mark_shared_inputs(ud, rules);
-	if (rules.offers_files)
+	if (!rules.automatic && rules.reopen_output)
 		mark_lent_files(ud);
 	return ok ? 0 : err_sys(e, -ENOMEM, "cannot describe the job's descriptors");
 }
@@ -366,19 +366,13 @@ static bool is_inherited_for(int fd, unsigned int stream)
 	return fcntl(fd, F_GETFD) == 0 && access != (link_is_input(stream) ? O_WRONLY : O_RDONLY);
 }
 
-int user_descriptors_like(struct user_descriptors *ud, const struct user_io *io,
-			  struct descriptor_rules rules, const Mosix__JobSpec *saved, struct err *e)
+int user_descriptors_like(struct user_descriptors *ud, const Mosix__JobSpec *saved, struct err *e)
 {
-	struct search s = {.found = ud, .io = io};
-
-	user_descriptors_done(ud);
-	if (!add_copied_file(&s, STDOUT_FILENO) || !add_copied_file(&s, STDERR_FILENO))
-		return err_sys(e, -ENOMEM, "cannot describe the job's descriptors");
 	for (size_t i = 0; i < saved->n_descriptors; i++) {
 		const Mosix__Descriptor *old = saved->descriptors[i];
 		Mosix__Descriptor *d;
 
-		if (old->kind != KIND(STREAM) || old->source < LINK_EXTRA ||
+		if (old->kind != KIND(STREAM) || old->source == LINK_IN ||
 		    old->source >= LINK_STREAM_END)
 			continue;
 		d = add(ud, (int)old->number, KIND(STREAM), old->source);
@@ -392,8 +386,6 @@ int user_descriptors_like(struct user_descriptors *ud, const struct user_io *io,
 		if (!d->has_inode)
 			lose(ud, (int)d->number);
 	}
-	if (rules.offers_files)
-		mark_lent_files(ud);
 	return 0;
 }
 

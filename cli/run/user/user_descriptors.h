@@ -33,7 +33,6 @@ struct descriptor_rules {
 	bool reopen_input; /* the job may open a file on standard input again */
 	bool reopen_output;
 	bool reopen_mixed; /* also if it is standard error too */
-	bool offers_files; /* that the job does not open, as lent or relayed ones */
 	bool claims;       /* job/guest/tether/claims.h */
 	bool above_2;
 	bool automatic;  /* it reads shared pipes on demand, and gets a jobserver of its own */
@@ -44,13 +43,9 @@ struct descriptor_rules {
 /* Replaces the contents of @ud, which starts zeroed. Returns 0, or a negative errno with @e set. */
 int user_descriptors_find(struct user_descriptors *ud, const struct user_io *io,
 			  struct descriptor_rules rules, struct err *e);
-/*
- * Takes the streams of the checkpointed job @saved. One that we lack gets /dev/null, and is lost.
- * Of the @rules, only offers_files counts.
+/* Takes the streams of the checkpointed job @saved. One that we lack gets /dev/null, and is lost.
  */
-int user_descriptors_like(struct user_descriptors *ud, const struct user_io *io,
-			  struct descriptor_rules rules, const Mosix__JobSpec *saved,
-			  struct err *e);
+int user_descriptors_like(struct user_descriptors *ud, const Mosix__JobSpec *saved, struct err *e);
 /* Takes those of a running job. Returns false without memory. */
 bool user_descriptors_copy(struct user_descriptors *ud, const Mosix__JobSpec *spec);
 void user_descriptors_done(struct user_descriptors *ud);
