@@ -207,7 +207,7 @@ killed_reader() {
 	assert_eq "$(script <<-'SH'
 		yes | { sleep 1000 <&0 & mosix-run -n n2 sh -c 'timeout 0.2 cat >/dev/null; echo done'; kill $!; }
 	SH
-	)" done
+	)" 'done'
 }
 try "it is no failure if a process of the job is killed while it reads" killed_reader
 

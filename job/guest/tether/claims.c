@@ -73,6 +73,8 @@ bool claims_find(struct claims *c, const struct held_call *call, struct deputy_c
 	}
 	if (!d || c->inputs[d->source].is_alone)
 		return false;
+	c->inputs[d->source].is_file = d->has_inode;
+	c->inputs[d->source].number = (int)d->number;
 	*ret = (struct deputy_call){LINK_CALL_CLAIM,
 				    {d->source, a[call->number == SYS_read ? 2 : 4]}};
 	if (call->number == SYS_lseek) {
@@ -171,18 +173,17 @@ bool claims_find_sleeper(struct claims *c, struct held_call *ret_call, struct de
 bool claims_begin(struct claims *c, struct deputy_call *claim)
 {
 	const unsigned int stream = (uint8_t)claim->args[0];
-	const Mosix__Descriptor *d = find_shared(c->copy->spec, stream);
 	const struct claimed *in = &c->inputs[stream];
 
 	forget_returned(c);
-	claim->args[2] = d->has_inode ? proc_fd_number(c->copy->init, (int)d->number, "pos:", 10)
-				      : streams_input_position(c->streams, stream);
+	claim->args[2] = in->is_file ? proc_fd_number(c->copy->init, in->number, "pos:", 10)
+				     : streams_input_position(c->streams, stream);
 	/* Another thread has yet to take what it has claimed. */
-	if (find_reader(c, stream, false) && (d->has_inode || claim->args[2] < in->end)) {
+	if (find_reader(c, stream, false) && (in->is_file || claim->args[2] < in->end)) {
 		c->must_look = true;
 		return false;
 	}
-	if (!d->has_inode)
+	if (!in->is_file)
 		set_gate(c, stream, in->end);
 	return true;
 }
@@ -222,15 +223,15 @@ int claims_finish(struct claims *c, const struct held_call *call, const struct d
 		  int64_t result)
 {
 	const unsigned int stream = (uint8_t)claim->args[0];
-	const Mosix__Descriptor *d = find_shared(c->copy->spec, stream);
-	struct seek seek = {c->copy->init, (int)d->number, result};
+	struct claimed *in = &c->inputs[stream];
+	struct seek seek = {c->copy->init, in->number, result};
 
-	c->inputs[stream].is_alone = result < 0;
+	in->is_alone = result < 0;
 	if (result < 0) {
 		set_gate(c, stream, UINT64_MAX);
 		return 0;
 	}
-	if (!d->has_inode)
+	if (!in->is_file)
 		return finish_in_pipe(c, call, stream, (uint64_t)result);
 	add_reader(c, call, stream, false);
 	if ((uint64_t)result == claim->args[2])
@@ -240,5 +241,5 @@ int claims_finish(struct claims *c, const struct held_call *call, const struct d
 
 bool claims_end_at_once(const struct claims *c, const struct deputy_call *claim)
 {
-	return !find_shared(c->copy->spec, (uint8_t)claim->args[0])->has_inode;
+	return !c->inputs[(uint8_t)claim->args[0]].is_file;
 }

@@ -27,6 +27,8 @@ struct claims {
 	const struct job_copy *copy;
 	struct streams *streams;
 	struct claimed {
+		int number; /* of its descriptor in mosix-init */
+		bool is_file;
 		bool is_alone; /* the other readers have gone */
 		bool is_gated; /* the job gets nothing behind @end */
 		uint64_t end;  /* of the bytes that a pipe's deputy has taken for the job */
