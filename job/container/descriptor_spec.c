@@ -166,6 +166,22 @@ bool descriptor_spec_has_lent(const Mosix__JobSpec *s)
 	return false;
 }
 
+const Mosix__Descriptor *descriptor_spec_find_claimed(const Mosix__JobSpec *s, unsigned int stream)
+{
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		if (s->descriptors[i]->is_claimed && s->descriptors[i]->source == stream)
+			return s->descriptors[i];
+	return nullptr;
+}
+
+bool descriptor_spec_may_append_until_seek(const Mosix__JobSpec *s)
+{
+	for (size_t i = 0; i < s->n_descriptors; i++)
+		if (s->descriptors[i]->flags & INIT_APPENDS_UNTIL_SEEK)
+			return true;
+	return s->output.len || s->former_output || s->split;
+}
+
 bool descriptor_spec_has_carried(const Mosix__JobSpec *s)
 {
 	for (size_t i = 0; i < s->n_descriptors; i++)

@@ -24,6 +24,10 @@ int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream);
 /* Returns the descriptor whose file the job has at home for @stream (job/guest/lent_files.h). */
 const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream);
 bool descriptor_spec_has_lent(const Mosix__JobSpec *s);
+/* Returns the descriptor of @stream if the job claims that input (job/guest/tether/claims.h). */
+const Mosix__Descriptor *descriptor_spec_find_claimed(const Mosix__JobSpec *s, unsigned int stream);
+/* True if the job may have the file of -o (job/guest/tether/seeks.h), also that of its caller. */
+bool descriptor_spec_may_append_until_seek(const Mosix__JobSpec *s);
 /* True if the job has begun with a carried descriptor. mosix-init takes those from a bundle. */
 bool descriptor_spec_has_carried(const Mosix__JobSpec *s);
 /* Returns the lowest real descriptor, or -1. */

@@ -373,11 +373,13 @@ static bool has_true_copies(const struct inputs *all, unsigned int stream)
 int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 {
 	const unsigned int stream = (uint8_t)args[0];
-	struct input *in = &all->by_stream[stream < LINK_STREAM_END ? stream : LINK_CONTROL];
+	struct input *in;
 	uint64_t result;
 
-	if (!in->is_claimed)
+	if (stream >= LINK_STREAM_END || !all->by_stream[stream].is_claimed)
 		return -EBADF;
+	in = &all->by_stream[stream];
+	in->claims++;
 	if (in->is_reopened) {
 		follow_job(all, in, (off_t)args[2]);
 		result = (uint64_t)shared_offset_claim(&in->shared, in->from->fd, (off_t)args[2],
@@ -388,7 +390,7 @@ int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 		result = claim_from_pipe(all, stream, MIN(args[1], CLAIM_MAX), args[2]);
 		result = result << LINK_COUNT_BITS | (MAX(in->demanded, result) - result);
 	}
-	if (++in->claims >= FIRST_LOOK_CLAIMS && stdc_has_single_bit(in->claims))
+	if (in->claims >= FIRST_LOOK_CLAIMS && stdc_has_single_bit(in->claims))
 		in->is_claimed = open_file_has_rival(in->from->fd) || !has_true_copies(all, stream);
 	return (int64_t)result;
 }

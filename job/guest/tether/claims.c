@@ -19,28 +19,6 @@
 
 #define SEEK_MS 60000
 
-static const Mosix__Descriptor *find_shared(const Mosix__JobSpec *spec, unsigned int stream)
-{
-	for (size_t i = 0; i < spec->n_descriptors; i++)
-		if (spec->descriptors[i]->is_claimed && spec->descriptors[i]->source == stream)
-			return spec->descriptors[i];
-	return nullptr;
-}
-
-uint8_t claims_list(const Mosix__JobSpec *spec, uint32_t ret[CLAIMS_FDS_MAX])
-{
-	uint8_t count = 1;
-
-	ret[0] = STDIN_FILENO; /* a shell reads another one as "<&3" */
-	for (size_t i = 0; i < spec->n_descriptors && count < CLAIMS_FDS_MAX; i++) {
-		const uint32_t number = spec->descriptors[i]->number;
-
-		if (number && find_shared(spec, descriptor_spec_stream_of(spec, number)))
-			ret[count++] = number;
-	}
-	return count > 1 || find_shared(spec, LINK_IN) ? count : 0;
-}
-
 /* mosix-init keeps each file that the job has opened again (job/init/descriptors.c). */
 static const Mosix__Descriptor *find_file(const struct job_copy *c, const struct held_call *call)
 {
@@ -66,9 +44,10 @@ bool claims_find(struct claims *c, const struct held_call *call, struct deputy_c
 	claims_forget(c, call->tid);
 	d = find_file(c->copy, call);
 	if (!d && call->number == SYS_read && a[2]) {
-		d = find_shared(c->copy->spec,
-				stdio_find_stream(streams_stdio(c->streams),
-						  proc_path(call->tid, "fd/%u", (uint32_t)a[0]).s));
+		d = descriptor_spec_find_claimed(
+			c->copy->spec,
+			stdio_find_stream(streams_stdio(c->streams),
+					  proc_path(call->tid, "fd/%u", (uint32_t)a[0]).s));
 		d = d && !d->has_inode ? d : nullptr;
 	}
 	if (!d || c->inputs[d->source].is_alone)

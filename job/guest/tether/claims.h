@@ -18,8 +18,6 @@
 
 #include "job/guest/tether/deputy_calls.h"
 
-#define CLAIMS_FDS_MAX 16
-
 #define CLAIMS_READERS_MAX 64
 
 /* The owner sets the first two fields, and leaves the others zeroed. */
@@ -44,8 +42,6 @@ struct claims {
 	bool must_look; /* no event will show when to try again; the owner clears it */
 };
 
-/* Lists the descriptors whose calls the filter must hold, and returns their number. */
-uint8_t claims_list(const Mosix__JobSpec *spec, uint32_t ret[CLAIMS_FDS_MAX]);
 /* Returns false if the held @call needs no claim. */
 bool claims_find(struct claims *c, const struct held_call *call, struct deputy_call *ret);
 /* True if a sleeping read() needs a claim now. No claim may be under way. */

@@ -27,10 +27,9 @@
 #include "job/container/descriptor_spec.h"
 #include "job/cpus/seen_cpus.h"
 #include "job/guest/lent_files.h"
-#include "job/guest/tether/claims.h"
-#include "job/guest/tether/seeks.h"
 #include "job/guest/tether/shared_input.h"
 
+#define CLAIMS_FDS_MAX 16
 #define FILE_CALLS_LENGTH 12 /* instructions before the list of descriptors */
 
 #define APPEND(to, count, part) \
@@ -215,11 +214,27 @@ static size_t append_lent_calls(const Mosix__JobSpec *spec, struct sock_filter *
 	return append_file_calls(numbers.list, numbers.count, to, count);
 }
 
+/* A shell reads any descriptor as "<&3", so 0 is among them. Returns their number. */
+static uint8_t list_claimed(const Mosix__JobSpec *spec, uint32_t ret[CLAIMS_FDS_MAX])
+{
+	uint8_t count = 1;
+
+	ret[0] = STDIN_FILENO;
+	for (size_t i = 0; i < spec->n_descriptors && count < CLAIMS_FDS_MAX; i++) {
+		const uint32_t number = spec->descriptors[i]->number;
+
+		if (number &&
+		    descriptor_spec_find_claimed(spec, descriptor_spec_stream_of(spec, number)))
+			ret[count++] = number;
+	}
+	return count > 1 || descriptor_spec_find_claimed(spec, LINK_IN) ? count : 0;
+}
+
 /* Appends the calls of claims.h. Returns the new count. */
 static size_t append_claims(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
 {
 	uint32_t fds[CLAIMS_FDS_MAX];
-	const uint8_t n = claims_list(spec, fds);
+	const uint8_t n = list_claimed(spec, fds);
 	const struct sock_filter head[] = {
 		SKIP(BPF_JEQ, SYS_read, 2, 0),
 		SKIP(BPF_JEQ, SYS_lseek, 1, 0),
@@ -357,9 +372,9 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
-	if (!spec->tethered ||
-	    (!is_away && !spec->pids && !spec->automatic && !c->view.token &&
-	     !seeks_are_held(spec) && !claims_list(spec, (uint32_t[CLAIMS_FDS_MAX]){})))
+	if (!spec->tethered || (!is_away && !spec->pids && !spec->automatic && !c->view.token &&
+				!descriptor_spec_may_append_until_seek(spec) &&
+				!list_claimed(spec, (uint32_t[CLAIMS_FDS_MAX]){})))
 		return 0;
 	APPEND(ret, count, head);
 	count += traps_build(&c->traps, ret + count);
@@ -387,7 +402,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	if (job_copy_may_spread(c))
 		APPEND(ret, count, kills);
 	count = append_claims(spec, ret, count);
-	if (seeks_are_held(spec))
+	if (descriptor_spec_may_append_until_seek(spec))
 		APPEND(ret, count, seeks);
 	if (spec->automatic) {
 		APPEND(ret, count, groups);

@@ -13,14 +13,6 @@
 #include "common/fd.h"
 #include "job/init/init.h"
 
-bool seeks_are_held(const Mosix__JobSpec *spec)
-{
-	for (size_t i = 0; i < spec->n_descriptors; i++)
-		if (spec->descriptors[i]->flags & INIT_APPENDS_UNTIL_SEEK)
-			return true;
-	return spec->output.len || spec->former_output || spec->split;
-}
-
 bool seek_is_call(int number)
 {
 	return number == SYS_lseek || number == SYS_pwrite64 || number == SYS_pwritev ||

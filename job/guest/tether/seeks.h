@@ -10,10 +10,7 @@
 #define MOSIX_JOB_GUEST_TETHER_SEEKS_H
 
 #include "common/system/held_call.h"
-#include "proto/mosix.pb-c.h"
 
-/* True if the job may have such a file: its own, or that of the job which has started it. */
-bool seeks_are_held(const Mosix__JobSpec *spec);
 /* True for lseek(), pwrite() and its relatives. */
 bool seek_is_call(int number);
 /* Call it in an inspector. Returns false if the descriptor has no offset, like a relayed file. */

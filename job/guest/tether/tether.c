@@ -506,7 +506,8 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 	const bool is_for_deputy = deputy_call_translate(&t->input, &c->what, &c->for_deputy);
 
 	/* Only the judge can tell a relayed file from one that the job has opened anew. */
-	if (c->what.number == SYS_lseek && (is_for_deputy || seeks_are_held(t->copy->spec))) {
+	if (c->what.number == SYS_lseek &&
+	    (is_for_deputy || descriptor_spec_may_append_until_seek(t->copy->spec))) {
 		c->verdict.fallback = is_for_deputy ? VERDICT_CALL : VERDICT_GO_ON;
 		return;
 	}
@@ -567,7 +568,8 @@ static void judge_file_call(struct tether *t, struct call *c)
 			 "it needs the output file behind descriptor %d", fd);
 	} else if (c->what.number == SYS_flock) {
 		judge_lock(t, c);
-	} else if (!seek_is_call(c->what.number) || !seeks_are_held(t->copy->spec)) {
+	} else if (!seek_is_call(c->what.number) ||
+		   !descriptor_spec_may_append_until_seek(t->copy->spec)) {
 		let_go_on(t, c);
 	}
 }

@@ -24,6 +24,7 @@ static struct sock_filter filter[BPF_MAXINSNS];
 static size_t length;
 static struct traps traps; /* if there are any, the job carries descriptors */
 static struct lent_numbers lent;
+static char *former_output;
 
 struct lent_numbers lent_files_find_numbers(const Mosix__JobSpec *spec)
 {
@@ -70,6 +71,7 @@ static void build(unsigned int traits, uint32_t count)
 		.n_descriptors = count,
 		.file_fds = files,
 		.n_file_fds = count,
+		.former_output = former_output,
 	};
 	const struct job_copy c = {.tree = (char *)(traits & AWAY ? "/mfs/1" : "/"),
 				   .spec = &spec,
@@ -282,6 +284,26 @@ static void test_traps(void **state)
 	traps = (struct traps){0};
 }
 
+/* The longest filters have room for the seeks too. */
+static void test_seeks(void **state)
+{
+	former_output = "log";
+	build(0, 0);
+	assert_true(IS_HELD(SYS_lseek, 1, 0, SEEK_SET));
+	assert_true(IS_HELD(SYS_lseek, 2, UINT64_C(1) << 32, SEEK_CUR));
+	assert_true(IS_HELD(SYS_pwrite64, 1));
+	assert_false(IS_HELD(SYS_lseek, 1, 0, SEEK_CUR));
+	assert_false(IS_HELD(SYS_lseek, 1, 0, SEEK_END));
+	assert_false(IS_HELD(SYS_lseek, 3, 1, SEEK_SET));
+	build(AWAY | AUTOMATIC | TAIL, INIT_DESCRIPTORS_MAX);
+	for (uint32_t fd = 3; traps_add(&traps, fd, CARRIED_KEPT, false) && traps_fit(&traps);
+	     fd += 2)
+		build(AWAY | AUTOMATIC | TAIL, INIT_DESCRIPTORS_MAX);
+	printf("# with traps and seeks it has %zu instructions\n", length);
+	traps = (struct traps){};
+	former_output = nullptr;
+}
+
 static void test_lent_files(void **state)
 {
 	static const int calls[] = {SYS_lseek,    SYS_ftruncate, SYS_fsync,    SYS_fdatasync,
@@ -310,7 +332,7 @@ int main(void)
 		cmocka_unit_test(test_every_call), cmocka_unit_test(test_signals),
 		cmocka_unit_test(test_arguments),  cmocka_unit_test(test_i386),
 		cmocka_unit_test(test_longest),    cmocka_unit_test(test_traps),
-		cmocka_unit_test(test_lent_files),
+		cmocka_unit_test(test_lent_files), cmocka_unit_test(test_seeks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
