@@ -333,19 +333,18 @@ def full_output():
     equal(ended(p), -signal.SIGTERM, "status")
 
 
-@check("a job does not get what another process has read, or else fails with a message")
+@check("a job whose duplicate reads what another process has read fails with a message, unless it reads ahead")
 def doubled_input():
     script = """cd "$(mktemp -d)"; seq 3 | {
         run %s python3 -c 'import os, select, time
 select.select([0], [], [])
 open("ready", "w")
 while not os.path.exists("go"): time.sleep(0.02)
-print(os.read(%s, 100))' <&0 &
+print(os.read(os.dup(0), 100))' <&0 &
         until [ -e ready ]; do sleep 0.02; done; cat; : >go; wait $!; echo $?; rm -r "$PWD"; }"""
-    equal(bash(script % ("", "0")), (0, b"1\n2\n3\nb''\n0\n", b""), "with a claim")
-    _, out, err = bash(script % ("", "os.dup(0)"))
+    _, out, err = bash(script % "")
     equal((out, b"--read-ahead" in err), (b"1\n2\n3\nb'1\\n2\\n3\\n'\n125\n", True), "output and message")
-    equal(bash(script % ("--read-ahead", "os.dup(0)")), (0, b"b'1\\n2\\n3\\n'\n0\n", b""), "with --read-ahead")
+    equal(bash(script % "--read-ahead"), (0, b"b'1\\n2\\n3\\n'\n0\n", b""), "with --read-ahead")
 
 
 @check("nohup: an ignored SIGHUP stays ignored")

@@ -284,10 +284,9 @@ static void test_traps(void **state)
 	traps = (struct traps){0};
 }
 
-/* The longest filters have room for the seeks too. */
 static void test_seeks(void **state)
 {
-	former_output = "log";
+	former_output = (char *)"log";
 	build(0, 0);
 	assert_true(IS_HELD(SYS_lseek, 1, 0, SEEK_SET));
 	assert_true(IS_HELD(SYS_lseek, 2, UINT64_C(1) << 32, SEEK_CUR));
@@ -295,12 +294,7 @@ static void test_seeks(void **state)
 	assert_false(IS_HELD(SYS_lseek, 1, 0, SEEK_CUR));
 	assert_false(IS_HELD(SYS_lseek, 1, 0, SEEK_END));
 	assert_false(IS_HELD(SYS_lseek, 3, 1, SEEK_SET));
-	build(AWAY | AUTOMATIC | TAIL, INIT_DESCRIPTORS_MAX);
-	for (uint32_t fd = 3; traps_add(&traps, fd, CARRIED_KEPT, false) && traps_fit(&traps);
-	     fd += 2)
-		build(AWAY | AUTOMATIC | TAIL, INIT_DESCRIPTORS_MAX);
-	printf("# with traps and seeks it has %zu instructions\n", length);
-	traps = (struct traps){};
+	test_traps(state); /* the longest filter has room for these too */
 	former_output = nullptr;
 }
 
