@@ -182,7 +182,7 @@ interrupted_claims() {
 		dd bs=8 status=none <list | { sleep 1000 <&0 & idle=$!
 			mosix-run -n n2 bash -c 'dd bs=8 status=none <&0 & : >ready
 				while kill -STOP $! && sleep 0.01 && kill -CONT $!; do sleep 0.03; done 2>/dev/null' <&0 >copy &
-			await ready; save $! first; move $! n1; wait $!; kill $idle; }
+			await ready; save $! first 2>warnings; move $! n1; wait $!; kill $idle; }
 		cmp list copy && echo whole
 	SH
 	)" whole
