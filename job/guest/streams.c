@@ -671,11 +671,16 @@ bool streams_drop_input(struct streams *s, unsigned int stream, uint64_t positio
 	static uint8_t buf[READ_SIZE];
 
 	s->input_skip[stream] = position - end;
-	for (uint64_t at; (at = streams_input_position(s, stream)) < end;) {
+	/* A job that writes to its own input moves the position back, and must not keep us here. */
+	for (uint64_t at = streams_input_position(s, stream); at < end;) {
+		ssize_t n;
+
 		if (reader < 0)
 			reader = fd_reopen(s->stdio.pipes[stream], O_RDONLY | O_NONBLOCK);
-		if (read(reader, buf, MIN(end - at, sizeof(buf))) <= 0)
+		n = read(reader, buf, MIN(end - at, sizeof(buf)));
+		if (n <= 0)
 			return false;
+		at = MAX(at + (uint64_t)n, streams_input_position(s, stream));
 	}
 	return true;
 }
