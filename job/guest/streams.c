@@ -288,7 +288,7 @@ static void give_inputs(struct streams *s)
 		if (!link_is_input(i))
 			continue;
 		give_input(s, i);
-		/* Whoever has set a limit needs another pass to see the last read. */
+		/* The tether lifts a limit only in a pass after the job's last read. */
 		any_unread |= s->inputs[i].has_unread && s->inputs[i].limit != UINT64_MAX;
 		if (s->inputs[i].has_unread)
 			watch_unread(s, i);

@@ -18,7 +18,7 @@ struct turn {
 
 /* Returns a descriptor that is readable while turns wait, or a negative errno. Call it first. */
 int turns_start(void);
-/* Lists a turn whenever @fd reports @events, and now if it has them. Returns 0 or an errno. */
+/* Lists a turn whenever @fd reports @events, and now if it has them. Fails with -errno. */
 int turns_watch(int fd, uint32_t events, struct turn source);
 /* Returns false if none waits. */
 bool turns_next(struct turn *ret);

@@ -40,7 +40,7 @@ int inputs_read_waiting(struct inputs *all);
 uint8_t *inputs_pack_first(struct inputs *all, const struct user_descriptors *ud, size_t *ret_len);
 /* Handles LINK_WANT. Returns 0, or -EMFILE if the job must not use @stream (Descriptor.unused). */
 int inputs_demand(struct inputs *all, unsigned int stream, uint64_t offset, uint32_t count);
-/* Makes LINK_CALL_CLAIM. Returns its result, or -EBADF if it need claim no more. */
+/* Makes LINK_CALL_CLAIM. Returns its result, or -EBADF if the job needs no further claims. */
 int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS]);
 /* Handles LINK_OFFSET. */
 void inputs_note_offset(struct inputs *all, unsigned int stream, uint64_t offset);

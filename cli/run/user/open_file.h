@@ -25,7 +25,7 @@ enum file_sharers {
 enum file_sharers open_file_sharers(int fd);
 /* True if another process can take input from the pipe @fd. Looks at all processes. */
 bool open_file_has_other_reader(int fd);
-/* True if one may take input from the pipe or file @fd while we run. */
+/* True if another process may take input from the pipe or file @fd while we run. */
 bool open_file_has_rival(int fd);
 bool open_file_is_locked(int fd);
 /*

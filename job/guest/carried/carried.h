@@ -76,7 +76,7 @@ struct fifo carried_take_payload(struct carried *c);
 void carried_serve(struct carried *c, enum flow_pace pace);
 /* Serves the connection whose turn has come (job/guest/turns.h). */
 void carried_take_turn(struct carried *c, uint32_t id);
-/* True if the job has written to a connection what the deputy has not. */
+/* True if output to a connection has not reached the deputy yet. */
 bool carried_has_output(const struct carried *c);
 /* Puts what the running job has written or closed into the lane, as far as the windows allow. */
 void carried_flush(struct carried *c);

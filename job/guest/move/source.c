@@ -46,8 +46,8 @@
 #define FREEZING_SECONDS 0.001
 #define QUICK_FREEZE_MS 10 /* after which a thread may be waiting for the guest */
 #define UNLOCK_MS 200      /* for which the frozen threads wait for one that unlocks */
+#define REFREEZE_MS 100    /* after an aborted dump */
 /* How long a job that comes home may stay frozen for its output; see await_output(). */
-#define REFREEZE_MS 100
 #define OUTPUT_MS 100
 #define FILE_OUTPUT_MS 3000 /* more for a file, which has no reader that could hold it up */
 #define LOCKED_OUTPUT_MS TEST_NUMBER("source/output-ms", 3000)
