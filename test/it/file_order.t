@@ -142,6 +142,7 @@ closes() {
 try "a close frees its lock before a later message arrives" closes
 
 # The guest has woken for the first byte, and finds the rest with it. On the slow link, all that follows those is late.
+# The worker changes no file after that byte, because the guest would then send it without a stop at the fail point.
 kept_lock() {
 	local point=/run/mosix-fail/guest.sockets-due gate=/run/lock/file-order-$$ job
 	on_exit "lab net n2 heal; lab sh n1 sh -c 'rm -f $gate.*'"
@@ -149,7 +150,7 @@ kept_lock() {
 		play --spread --on n2 <<-'PY'
 		a, b = socket.socketpair()
 		def work():
-		    begin("$gate.1"); b.send(b"?"); begin("$gate.2")
+		    begin("$gate.1"); b.send(b"?"); await_file("$gate.2.go")
 		    lock.close(); b.send(bytes(60000)); mark("$gate.sent"); b.recv(1); b.send(where().encode())
 		lock = open("lock", "w"); fcntl.flock(lock, fcntl.LOCK_EX)
 		worker(work, [a]); b.close(); lock.close(); a.recv(2, socket.MSG_WAITALL); print(is_free("lock"))
