@@ -126,8 +126,6 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  A write that waits for its reader goes on after a move, freeze or checkpoint, but does not notice a later
    *shutdown*(2) by the reader of a unix socket. It is cut short, as by Ctrl-Z, in a 32-bit program, or if it is a
    *sendmsg*(2) under a *seccomp*(2) filter of the program. A freeze can also cut it in a job that runs a debugger.
-|  Was stopped and continued in *poll*(2) or a sleep
-:  That call fails with EINTR if the job moves before it ends.
 |  Moves between CPUs of Intel and AMD
 :  Instructions that only estimate, such as RCPPS, give slightly different results.
 |  Moves to a CPU with other registers
@@ -286,6 +284,7 @@ most obstacles beforehand. These are the common ones:
 - a POSIX write lock, as of *lockf*(3), on a file that another program uses too (LOCKS in *mosix-consistency*(7));
 - a deleted directory, a deleted file above 1 GiB, or a file that was rotated;
 - a terminal that the job has made, until its other end has been opened, and while Ctrl-S stops it;
+- a *poll*(2) or *usleep*(3) in which the job was stopped and continued, until its time is up;
 - a debugger, or namespaces of the job's own.
 
 Locks usually move with the job, and are never free meanwhile. Balancing does not move a job that listens

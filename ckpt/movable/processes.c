@@ -14,6 +14,7 @@
 #include "ckpt/movable/tree_walks.h"
 #include "ckpt/process/family_helpers.h"
 #include "ckpt/process/inject.h"
+#include "ckpt/process/resumed_sleeps.h"
 #include "ckpt/process/tasks.h"
 #include "common/clock.h"
 #include "common/fd.h"
@@ -197,12 +198,20 @@ static void check_bare_leader(struct look *l, struct job_process *p)
 		look_report_process(l, RESOURCE_BARE_LEADER, pid, NULL);
 }
 
+static int has_unknown_sleep(void *arg, pid_t pid, pid_t tid)
+{
+	return resumed_sleep_is_unknown(tid);
+}
+
 int processes_check(struct look *l, struct job_process *p)
 {
 	const pid_t pid = process_pid(p);
 
 	if (look_wants(l, RESOURCE_BARE_LEADER))
 		check_bare_leader(l, p);
+	if (look_wants(l, RESOURCE_RESUMED_SLEEP) &&
+	    tasks_each_thread_of(pid, has_unknown_sleep, nullptr) > 0)
+		look_report_process(l, RESOURCE_RESUMED_SLEEP, pid, nullptr);
 	if (look_wants(l, RESOURCE_JOB_CONTROL))
 		check_job_control(l, pid);
 	if (look_wants(l, RESOURCE_WATCHED_START) && l->job->is_in_family && may_become_deputy(pid))

@@ -92,6 +92,9 @@ static const struct {
 	[RESOURCE_VFORK] = {ALWAYS(DELAYS),
 		"one of its processes waits for a child that has not executed its program yet "
 		"(vfork){in}" SOON},
+	[RESOURCE_RESUMED_SLEEP] = {ALWAYS(DELAYS),
+		"it was stopped and continued in a wait with a time limit{in}; try again when that "
+		"is over"},
 	[RESOURCE_WATCHED_START] = {ALWAYS(FAMILY_DELAYS),
 		"it keeps starting programs, or one is stopped at its start; try again"},
 	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS),

@@ -24,6 +24,7 @@
 #include <linux/futex.h>
 
 #include "ckpt/process/inject.h"
+#include "ckpt/process/resumed_sleeps.h"
 #include "ckpt/process/short_writes.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
@@ -404,6 +405,11 @@ static int continue_write(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 	return short_write_continue(tid, r);
 }
 
+static int prepare_for_dump(pid_t tid, struct user_regs_struct *r, uint64_t usec)
+{
+	return resumed_sleep_renew(tid, r) ? 1 : short_write_continue(tid, r);
+}
+
 static int repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
 	const uint64_t nr = r->orig_rax;
@@ -551,13 +557,13 @@ static bool is_in_restartable_call(pid_t pid, pid_t tid)
 					   short_write_is_possible(tid, nr, args));
 }
 
-static bool may_have_short_write(pid_t pid, pid_t tid)
+static bool may_be_harmed_by_dump(pid_t pid, pid_t tid)
 {
 	uint64_t nr, args[ARGUMENTS];
 
 	if (!read_call(tid, &nr, args))
 		return is_between_stops(tid);
-	return short_write_is_possible(tid, nr, args);
+	return nr == SYS_restart_syscall || short_write_is_possible(tid, nr, args);
 }
 
 /* Lets @fn change a stopped thread's registers, and return 1 then. Returns its result or -errno. */
@@ -668,9 +674,10 @@ int calls_repair(const char *cgroup, struct call_waits *w)
 	return change_threads(cgroup, &c);
 }
 
-int calls_continue_writes(const char *cgroup)
+int calls_prepare_dump(const char *cgroup)
 {
-	struct change c = {&(struct call_waits){0}, continue_write, .wants = may_have_short_write};
+	struct change c = {&(struct call_waits){}, prepare_for_dump,
+			   .wants = may_be_harmed_by_dump};
 
 	return change_threads(cgroup, &c);
 }

@@ -55,8 +55,8 @@ void calls_done(struct call_waits *w);
  * and go on with the writes that it has cut short (short_writes.h).
  */
 int calls_repair(const char *cgroup, struct call_waits *w);
-/* Does only the latter. Call it before a dump, because it changes the job's memory. */
-int calls_continue_writes(const char *cgroup);
+/* Does the latter, which changes the job's memory, and renews sleeps (resumed_sleeps.h). */
+int calls_prepare_dump(const char *cgroup);
 /* Calls calls_repair(), then thaws the cgroup. */
 int calls_thaw(const char *cgroup, struct call_waits *w);
 /*

@@ -391,9 +391,9 @@ static int save_waits(const struct saving *v)
 }
 
 /* A thread that cannot be stopped keeps its short count, as after a stop signal. */
-static int continue_writes(const struct saving *v)
+static int prepare_calls(const struct saving *v)
 {
-	(void)calls_continue_writes(v->s->cmd->cgroup);
+	(void)calls_prepare_dump(v->s->cmd->cgroup);
 	return 0;
 }
 
@@ -475,7 +475,7 @@ static const struct row {
 	{.restore = tell_missed_events, .stage = EXTRA_LAST},
 	/* prepare_images.c has criu's library set these. */
 	{.save = save_clocks},
-	{.save = continue_writes},
+	{.save = prepare_calls},
 	{.save = save_terminals,
 	 .restore = restore_terminals,
 	 .stage = EXTRA_LAST,

@@ -5,6 +5,7 @@
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
+. "${0%/*}/family.sh"
 lab_need 2
 unbalanced
 needs_fail_points
@@ -350,3 +351,26 @@ bombarded() {
 	save
 }
 try "a job survives SIGSTOP, SIGCONT and SIGTRAP at any moment of its checkpoints" bombarded
+
+# Linux resumes the call as restart_syscall(). A byte ends a poll().
+resumed() { # CALL WANTED
+	assert_eq "$(family <<-SH
+		mkfifo input; exec 3<>input
+		mosix-run -n n1 python3 -c 'import ctypes, struct, time
+		libc, pair = ctypes.CDLL(None), lambda a, b: (ctypes.c_long * 2)(a, b)
+		polled, semaphore = ctypes.create_string_buffer(struct.pack("ihh", 0, 1, 0)), (ctypes.c_long * 4)()
+		libc.sem_init(semaphore, 0, 0); began = time.monotonic(); open("ready", "w")
+		print($1)' <input 3>&- &
+		await ready; process=\$(pgrep -nf 'python3 -c import ctypes')
+		has_state() { until grep -q "^State:.\$1" /proc/\$process/status; do sleep 0.02; done; }
+		has_state S; kill -STOP \$process; has_state T; kill -CONT \$process; has_state S
+		mosixctl migrate -q \$! n2 2>&1 | grep -o 'stopped and continued' || true
+		echo >&3; wait
+	SH
+	)" "$2"
+}
+try "a poll() that was stopped and continued goes on after a move" resumed 'libc.poll(polled, 1, -1)' 1
+try "so does a sleep" resumed 'libc.sleep(4), time.monotonic() - began > 4' '0 True'
+try "so does the wait for a semaphore" resumed \
+	'libc.sem_timedwait(semaphore, pair(int(time.time()) + 5, 0)), time.monotonic() - began > 4' '-1 True'
+try "a job stays if it cannot tell how long its poll() has left" resumed 'libc.poll(polled, 1, 99000)' $'stopped and continued\n1'
