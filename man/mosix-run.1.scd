@@ -369,7 +369,6 @@ In a few cases the job gets a pipe in place of a file, and a seek then fails wit
 - The file is its input, and is deleted or lies in _/dev/shm_ or _/run_.
 - The file lies in _same_trees_.
 - The job is away with *--no-tether*, and shares the file.
-- The job has *--spread*, and the file is its standard error alone, or other programs write at the same offset.
 - The file is its output, and the job is restored, or has *--pipe-output* or *--checkpoint-every*.
 
 With *--spread* and *2>&1*, the messages of *mosix-run* may wait until the job's end.

@@ -126,6 +126,11 @@ void snapshot_hide_lent(const struct lent_file *file)
 		hidden.lent[hidden.lent_count++] = *file;
 }
 
+void snapshot_show_lent(void)
+{
+	hidden.lent_count = 0;
+}
+
 void snapshot_show_hidden(struct snapshot *s)
 {
 	if (s)

@@ -72,6 +72,8 @@ int snapshot_error(const struct snapshot *s);
 void snapshot_hide(const struct carried_file *files, size_t count);
 /* The same for one more lent file, of at most LENT_MAX, unless it is open only for reading. */
 void snapshot_hide_lent(const struct lent_file *file);
+/* Undoes that for all lent files. */
+void snapshot_show_lent(void);
 /* Exempts @s from both, for a search of the others who have a file open. */
 void snapshot_show_hidden(struct snapshot *s);
 /*

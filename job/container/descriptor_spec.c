@@ -10,7 +10,6 @@
 
 #include "common/cleanup.h"
 #include "common/net/message.h"
-#include "job/container/job_spec.h"
 
 static_assert((int)INIT_COPY == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY &&
 		      (int)INIT_STREAM == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
@@ -152,7 +151,7 @@ int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream)
 
 const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream)
 {
-	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)
+	for (size_t i = 0; !s->parent && i < s->n_descriptors; i++)
 		if (s->descriptors[i]->lends_file && s->descriptors[i]->source == stream)
 			return s->descriptors[i];
 	return nullptr;
@@ -160,7 +159,7 @@ const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsi
 
 bool descriptor_spec_has_lent(const Mosix__JobSpec *s)
 {
-	for (size_t i = 0; !job_spec_is_in_family(s) && i < s->n_descriptors; i++)
+	for (size_t i = 0; !s->parent && i < s->n_descriptors; i++)
 		if (s->descriptors[i]->lends_file)
 			return true;
 	return false;

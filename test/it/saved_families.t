@@ -295,6 +295,21 @@ new_output() {
 	wait_for 30 no_jobs
 }
 try "the children write to the new standard output" new_output '>'
+
+new_errors() {
+	begin
+	program both <<<'./task 2 >&2 & wait; echo done >&2'
+	here sh -c "exec mosix-run --spread --on n2 --send task ./both 2>errors </dev/null" &
+	find_root 1
+	save
+	here touch go
+	wait $!
+	wait_for 30 no_jobs
+	here sh -c 'mosix-run --restore saved 2>later'
+	assert_eq "$(here sed '/^mosix-run: /d' errors later | xargs)" "2 away 2 ends done 2 ends done"
+	wait_for 30 no_jobs
+}
+try "... and to the new standard error" new_errors
 try "so they do if the old standard output was open for appending" new_output '>>'
 
 with_terminal() {

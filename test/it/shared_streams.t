@@ -40,6 +40,18 @@ whole() { # BYTES INSIDE OUTSIDE
 try "records of three children stay whole" whole 70000 '>out' ''
 try "... even if the kernel passes them in parts" whole 5000000 '>out' ''
 try "... and in the root's own output with 2>&1" whole 70000 '' '>out 2>&1'
+try "... and in its standard error alone" whole 70000 '>&2' '2>out'
+try "... and in an output that a running process has too" whole 70000 '' '>out & wait $!'
+
+# The child is the only process of the job that has the file, but the script writes there too.
+root_shares() {
+	gives $'script\nfile away\nscript\nend' <<-'SH'
+		program steps <<<'[ -f /dev/stdout ] && echo file $(where); : >ready; await go; echo end'
+		{ echo script; spread '(await closed; exec far ". steps") & exec >&-; : >closed; wait' & await ready; echo script; : >go; wait $!; } >out
+		cat out
+	SH
+}
+try "a child shares the offset of its root's caller" root_shares
 
 is_file() {
 	gives $'away\nfile of 5\nread 15\nfirst\nsecond\nthird' <<-'SH'

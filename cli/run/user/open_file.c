@@ -142,6 +142,16 @@ bool open_file_is_locked(int fd)
 	return proc_read(getpid(), name, &info) < 0 || strstr(info, "\nlock:");
 }
 
+/* Otherwise it may be a lent file, whose other writers lie outside our /proc. */
+static bool is_on_mount_of(int fd, const char *path)
+{
+	struct statx open, named;
+
+	return statx(fd, "", AT_EMPTY_PATH, STATX_MNT_ID, &open) == 0 &&
+	       statx(AT_FDCWD, path, 0, STATX_MNT_ID, &named) == 0 &&
+	       open.stx_mnt_id == named.stx_mnt_id;
+}
+
 char *open_file_path(int fd)
 {
 	const int rights = (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY ? R_OK : W_OK;
@@ -154,7 +164,7 @@ char *open_file_path(int fd)
 	path[len] = '\0';
 	if (path[0] != '/' || path_is_of_node(path) || fstat(fd, &open) < 0 ||
 	    !S_ISREG(open.st_mode) || stat(path, &named) < 0 || !is_same_inode(&open, &named) ||
-	    access(path, rights) < 0)
+	    access(path, rights) < 0 || (rights == W_OK && !is_on_mount_of(fd, path)))
 		return NULL;
 	return strdup(path);
 }

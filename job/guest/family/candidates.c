@@ -386,6 +386,8 @@ static int search(const struct job_copy *c, const void *question, void *answer)
 
 	if (count < 0 || file_reader_become(&user) < 0)
 		return -EIO;
+	/* A process that leaves shares them with those that stay, like any other file. */
+	snapshot_show_lent();
 	for (size_t i = 0; i < CANDIDATES_LENT_MAX; i++) {
 		struct worker *w = &workers[q->failed[i] % WORKERS_MAX];
 

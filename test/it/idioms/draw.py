@@ -54,7 +54,7 @@ def pairs(firsts: list[str], seconds: list[str], giver: str = "worker") -> dict[
 
 LOGS = {"redirect": {"to": OUTPUTS + ["> 2>&1"] * 4 + [">> 2>&1"]}}
 TOPICS = {
-    "family": Topic(SPREAD, LEAVES, NESTING),
+    "family": Topic(SPREAD + ("logged",), LEAVES, NESTING),
     # A descriptor keeps its kind.
     "streams": Topic(JOBS, {k: LEAVES[k] for k in ("say", "burst", "seek", "move", "lines", "count")}, NESTING),
     "reread": Topic(JOBS + SPREAD, {"reread": 4, "say": 1, "move": 1}, {"redirect": 1}, choices=LOGS),
@@ -105,7 +105,7 @@ class Drawer:
         if self.topic.needs_forks:
             self.places = ["split"]
         elif self.topic.nesting:
-            self.places = [place for place in PLACES if place != "split" or setting == "spread"]
+            self.places = [place for place in PLACES if place != "split" or setting not in JOBS]
         else:
             self.places = ["far"] * 2 + ["split"] * (setting == "spread")
 

@@ -31,7 +31,8 @@ NODES = ["n1", "n2", "n3"]
 TRIES = 2  # of each smaller program, because a fault may need luck
 MOVE_CHANCE = 0.05  # in each 20 ms
 # What starts the main program, and what starts a far process, in each setting.
-SETTINGS = {"plain": ("", ""), "spread": (f"mosix-run --spread --on {','.join(NODES[1:])} --send far-*", ""),
+FAMILY = (f"mosix-run --spread --on {','.join(NODES[1:])} --send far-*", "")
+SETTINGS = {"plain": ("", ""), "spread": FAMILY, "logged": FAMILY,
             "home": ("", "mosix-run -n n1"), "away": ("", "mosix-run -n n2"), "moved": ("", "mosix-run -n n1")}
 # These kinds are known to differ (doc/manual/silent-limits.md, doc/tether.md), so only --kinds draws them.
 FAULTY = ["copy-readers/*", "after-close/home", "after-close/moved", "after-close/spread",
@@ -79,7 +80,7 @@ def move_jobs(root, setting, rng):
     jobs = json.loads(subprocess.check_output(["mosixctl", "ps", "--tree", "--json"]))["jobs"]
     family = [job["job"] for job in jobs if job["pid"] == root]
     for job in jobs:
-        if job.get("parent") in family if setting == "spread" else session_of(job["pid"]) == root:
+        if job.get("parent") in family if SETTINGS[setting] == FAMILY else session_of(job["pid"]) == root:
             node = rng.choice([node for node in NODES if node != job["node"]])
             moved = subprocess.run(["mosixctl", "migrate", job["job"], node], capture_output=True, check=False)
             moves.append(not moved.returncode)
@@ -88,7 +89,7 @@ def move_jobs(root, setting, rng):
 def serve_moves(directory, process, setting):
     """Moves the jobs when the program asks for that, and now and then by chance."""
     rng = random.Random(directory.name)
-    may_move = setting in ("spread", "moved")
+    may_move = setting in ("spread", "logged", "moved")
     while process.poll() is None:
         if may_move and rng.random() < MOVE_CHANCE:
             move_jobs(process.pid, setting, rng)
@@ -100,27 +101,31 @@ def serve_moves(directory, process, setting):
         time.sleep(0.02)
 
 
-def play(options, files, setting):
-    """Returns the result as a list of lines."""
+def play(options, files, setting, is_logged):
+    """Returns the result as a list of lines. A logged program writes to two files that we have open too."""
     directory = Path(tempfile.mkdtemp(dir=options.directory))
     for name, text in files.items():
         (directory / name).write_text(text)
         (directory / name).chmod(0o755)
     front, run = SETTINGS[setting]
     variables = {"PLAIN": "1" * (setting == "plain"), "RUN": run}
+    logs = [(directory / name).open("wb") for name in ("stdout", "stderr") if is_logged]
+    stdout, stderr = logs or [subprocess.PIPE] * 2
     with subprocess.Popen(front.split() + ["./main"], cwd=directory, env=os.environ | variables,
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                          start_new_session=True) as process:
+                          stdin=subprocess.DEVNULL, stdout=stdout, stderr=stderr, start_new_session=True) as process:
         mover = threading.Thread(target=serve_moves, args=(directory, process, setting))
         mover.start()
         try:
             output, errors = process.communicate(timeout=options.patience)
+            output, errors = [Path(log.name).read_bytes() for log in logs] or [output, errors]
             errors = OWN_MOVE_NOTICE.sub(b"", errors)
             result = [f"status {process.returncode}"] + summary("output", output) + summary("errors", errors)
         except subprocess.TimeoutExpired:
             end_session(process.pid)
             result = [HANGS]
     mover.join()
+    for log in logs:
+        log.close()
     for path in sorted(directory.glob("out.*")):
         result += summary(path.name, path.read_bytes())
     shutil.rmtree(directory, ignore_errors=True)
@@ -129,7 +134,7 @@ def play(options, files, setting):
 
 def difference(options, setting, tree):
     files = render(expand(tree))
-    plain, other = play(options, files, "plain"), play(options, files, setting)
+    plain, other = (play(options, files, each, setting == "logged") for each in ("plain", setting))
     if plain[0] != "status 0" or any("Traceback" in line for line in plain):
         return ["the plain run fails", *plain[:12]]
     if other[0] == HANGS:
