@@ -124,8 +124,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  The socket may report another error, address or name.
 |  Ignores the count that *write*(2) returns
 :  A write that waits for its reader goes on after a move, freeze or checkpoint, but does not notice a later
-   *shutdown*(2) by the reader of a unix socket. It is cut short, as by Ctrl-Z, in a 32-bit program, or if it is a
-   *sendmsg*(2) under a *seccomp*(2) filter of the program. A freeze can also cut it in a job that runs a debugger.
+   *shutdown*(2) by the reader of a unix socket. It is cut short, as by Ctrl-Z, in a 32-bit program.
+   A freeze can also cut it in a job that runs a debugger.
 |  Moves between CPUs of Intel and AMD
 :  Instructions that only estimate, such as RCPPS, give slightly different results.
 |  Moves to a CPU with other registers

@@ -19,6 +19,8 @@
 #define NEXT 32
 #define END 40
 #define WRITTEN 48
+#define RDX 72
+#define MESSAGE 120
 
 	.section .rodata
 	.globl	short_write_code, short_write_call_end, short_write_code_end
@@ -38,7 +40,11 @@ short_write_code:
 	jne	1f
 	lea	PIECE(%rsp), %rsi
 	mov	$1, %edx
-1:	syscall
+1:	cmp	$__NR_sendmsg, %eax
+	jne	2f
+	lea	MESSAGE(%rsp), %rsi
+	mov	RDX(%rsp), %edx
+2:	syscall
 short_write_call_end:
 	test	%rax, %rax
 	js	.Ldone

@@ -50,9 +50,11 @@ struct frame {
 	struct piece piece;
 	uint64_t next, end; /* the further pieces, in the program's own array */
 	uint64_t written, rdi, rsi, rdx, r10, r8, r9, rip, rsp;
+	struct msghdr message; /* with that piece */
 };
 
-static_assert(offsetof(struct frame, piece) == 16 && offsetof(struct frame, written) == 48,
+static_assert(offsetof(struct frame, piece) == 16 && offsetof(struct frame, written) == 48 &&
+		      offsetof(struct frame, rdx) == 72 && offsetof(struct frame, message) == 120,
 	      "as in short_write_code.S");
 
 static bool get_type(pid_t tid, uint64_t fd, struct statx *ret)
@@ -286,11 +288,17 @@ static bool resume_in_poll(pid_t tid, struct user_regs_struct *r, struct frame *
 /* The program's own seccomp filter might kill it for any other call than the one that it made. */
 static bool resume_in_call(pid_t tid, struct user_regs_struct *r, struct frame *f, uint64_t stack)
 {
+	const uint64_t piece = stack + offsetof(struct frame, piece);
 	const bool has_array = f->nr == SYS_writev;
 
-	if (f->nr == SYS_sendmsg || !copy_memory(tid, f, sizeof(*f), stack, true))
+	f->message = (struct msghdr){.msg_iov = (void *)(uintptr_t)piece, .msg_iovlen = 1};
+	if (!copy_memory(tid, f, sizeof(*f), stack, true))
 		return false;
-	r->rsi = has_array ? stack + offsetof(struct frame, piece) : f->piece.address;
+	if (f->nr == SYS_sendmsg) {
+		r->rsi = stack + offsetof(struct frame, message);
+		return true;
+	}
+	r->rsi = has_array ? piece : f->piece.address;
 	r->rdx = has_array ? 1 : f->piece.size;
 	return true;
 }

@@ -360,12 +360,12 @@ try "a socket whose reader leaves gives the count so far, and no SIGPIPE" closed
 try "... but a pipe gives SIGPIPE" closed pipe -13
 
 # The filter kills its process for poll().
-filtered() { # OPTION [CALL]
+filtered() { # OPTION [CALL] [KIND]
 	start "$1" "import ctypes, struct
 code = ctypes.create_string_buffer(struct.pack('HBBI' * 4, 32, 0, 0, 0, 21, 0, 1, 7, 6, 0, 0, 1 << 31, 6, 0, 0, 0x7fff0000))
 libc = ctypes.CDLL(None); libc.prctl(38, 1, 0, 0, 0)
 assert libc.prctl(22, 2, struct.pack('HP', 4, ctypes.addressof(code))) == 0
-$(begin pipe "${2:-}")" "$piece" "$rest"
+$(begin "${3:-pipe}" "${2:-}")" "$piece" "$rest"
 	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
 	go_on 1
 	here sh -ec "mosixctl freeze $job; mosixctl continue $job"
@@ -373,6 +373,7 @@ $(begin pipe "${2:-}")" "$piece" "$rest"
 }
 try "a program with its own seccomp filter goes on without poll()" filtered -nn1
 try "... also in writev()" filtered -nn1 'os.writev(far, pieces)'
+try "... also in sendmsg()" filtered -nn1 'socket.socket(fileno=far).sendmsg(pieces)' socket
 try "... also without a tether" filtered '-nn1 --no-tether'
 try "... and in a job that has no filter of MOSIX" filtered -h
 
