@@ -121,40 +121,75 @@ unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd)
 	return fd == LINK_ERR && s->err_to_out ? LINK_OUT : fd;
 }
 
-bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream)
+enum kind {
+	KIND_PIPE,
+	KIND_OWN_FILE,
+	KIND_CLAIMED_PIPE,
+	KIND_CLAIMED_FILE,
+	KIND_SHARED_PIPE, /* a child's */
+	KIND_SHARED_FILE,
+	KIND_UNTETHERED_FILE,
+	KIND_CHILDS_FILE,
+	KIND_OLD_INPUT, /* only checkpoints have these two */
+	KIND_OLD_UNUSED,
+};
+
+static const struct stream_kind kinds[] = {
+	[KIND_PIPE] = {.lends_pipe = true},
+	[KIND_OWN_FILE] = {.lends_pipe = true, .is_own_file = true}, /* a pipe after a restore */
+	[KIND_CLAIMED_PIPE] = {.is_claimed = true},
+	[KIND_CLAIMED_FILE] = {.is_claimed = true, .is_own_file = true},
+	[KIND_SHARED_PIPE] = {.lends_pipe = true, .is_on_demand = true},
+	[KIND_SHARED_FILE] = {.lends_file = true, .is_relayed = true},
+	[KIND_UNTETHERED_FILE] = {.lends_file = true},
+	[KIND_CHILDS_FILE] = {.lends_pipe = true, .is_relayed = true},
+	[KIND_OLD_INPUT] = {.is_on_demand = true},
+	[KIND_OLD_UNUSED] = {},
+};
+
+static bool is_among(const Mosix__JobSpec *s, unsigned int stream, const uint32_t *fds,
+		     size_t count)
 {
+	while (count && descriptor_spec_stream_of(s, fds[count - 1]) != stream)
+		count--;
+	return count > 0;
+}
+
+static enum kind find_kind(const Mosix__JobSpec *s, const Mosix__Descriptor *d)
+{
+	const bool is_childs_file =
+		s->automatic && !d->has_inode && is_among(s, d->source, s->file_fds, s->n_file_fds);
+
+	if (d->on_demand)
+		return s->exact_streams && !is_childs_file && !d->unused ? KIND_SHARED_PIPE
+									 : KIND_OLD_INPUT;
+	if (d->unused)
+		return KIND_OLD_UNUSED;
+	if (d->is_claimed)
+		return d->has_inode ? KIND_CLAIMED_FILE : KIND_CLAIMED_PIPE;
+	if (d->lends_file && !s->parent)
+		return s->tethered ? KIND_SHARED_FILE : KIND_UNTETHERED_FILE;
+	if (is_childs_file && s->exact_streams && !link_is_input(d->source))
+		return KIND_CHILDS_FILE;
+	return d->has_inode ? KIND_OWN_FILE : KIND_PIPE;
+}
+
+struct job_stream descriptor_spec_stream(const Mosix__JobSpec *s, unsigned int stream)
+{
+	const Mosix__Descriptor standard = {.number = stream, .source = stream}, *d = &standard;
+
+	if (stream == LINK_CONTROL)
+		return (struct job_stream){.number = -1};
 	for (size_t i = 0; i < s->n_descriptors; i++)
-		if (s->descriptors[i]->has_inode && s->descriptors[i]->source == stream)
-			return false;
-	for (size_t i = 0; i < s->n_file_fds; i++)
-		if (descriptor_spec_stream_of(s, s->file_fds[i]) == stream)
-			return true;
-	return false;
+		if (is_stream(s->descriptors[i]) && s->descriptors[i]->source == stream)
+			d = s->descriptors[i];
+	return (struct job_stream){kinds[find_kind(s, d)], (int)d->number,
+				   is_among(s, stream, s->append_fds, s->n_append_fds)};
 }
 
-bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream)
+struct job_stream descriptor_spec_stream_at(const Mosix__JobSpec *s, uint32_t fd)
 {
-	if (!s->automatic)
-		return s->tethered && descriptor_spec_find_lent(s, stream);
-	return s->exact_streams && stream != LINK_CONTROL && !link_is_input(stream) &&
-	       descriptor_spec_is_file(s, stream);
-}
-
-int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream)
-{
-	for (size_t i = 0; i < s->n_file_inodes && i < s->n_file_fds; i++)
-		if (descriptor_spec_stream_of(s, s->file_fds[i]) == stream &&
-		    descriptor_spec_is_relayed(s, stream))
-			return (int)(s->file_fds[i] & INT_MAX);
-	return -1;
-}
-
-const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream)
-{
-	for (size_t i = 0; !s->parent && i < s->n_descriptors; i++)
-		if (s->descriptors[i]->lends_file && s->descriptors[i]->source == stream)
-			return s->descriptors[i];
-	return nullptr;
+	return descriptor_spec_stream(s, descriptor_spec_stream_of(s, fd));
 }
 
 bool descriptor_spec_has_lent(const Mosix__JobSpec *s)
@@ -163,14 +198,6 @@ bool descriptor_spec_has_lent(const Mosix__JobSpec *s)
 		if (s->descriptors[i]->lends_file)
 			return true;
 	return false;
-}
-
-const Mosix__Descriptor *descriptor_spec_find_claimed(const Mosix__JobSpec *s, unsigned int stream)
-{
-	for (size_t i = 0; i < s->n_descriptors; i++)
-		if (s->descriptors[i]->is_claimed && s->descriptors[i]->source == stream)
-			return s->descriptors[i];
-	return nullptr;
 }
 
 bool descriptor_spec_may_append_until_seek(const Mosix__JobSpec *s)

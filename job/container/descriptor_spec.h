@@ -9,23 +9,33 @@
 #include "job/init/init.h"
 #include "proto/mosix.pb-c.h"
 
+/* The traits of one kind of stream. Callers ask for these, and not for the kind. */
+struct stream_kind {
+	bool is_own_file;  /* the job has opened the user's file anew */
+	bool lends_pipe;   /* at home it may have the deputy's pipe (job/guest/lent_pipes.h) */
+	bool lends_file;   /* or the deputy's file (job/guest/lent_files.h) */
+	bool is_relayed;   /* it has a relayed file, unless it is lent one (relayed_files.h) */
+	bool is_claimed;   /* job/guest/tether/claims.h */
+	bool is_on_demand; /* job/guest/tether/shared_input.h */
+};
+
+struct job_stream {
+	struct stream_kind kind;
+	int number;   /* of the deputy's descriptor */
+	bool appends; /* a relayed file has begun with O_APPEND */
+};
+
 /* Returns 0, or -EINVAL with @e set. The other functions need a spec that has passed. */
 int descriptor_spec_check(const Mosix__JobSpec *s, struct err *e);
 /* Returns the job's extra streams: bit n stands for LINK_EXTRA + n. */
 uint64_t descriptor_spec_streams(const Mosix__JobSpec *s);
 /* Returns the stream of the pipe that the job has got as @fd, or LINK_CONTROL if there is none. */
 unsigned int descriptor_spec_stream_of(const Mosix__JobSpec *s, uint32_t fd);
-/* True if the stream of an automatic child stands for a file, which the child does not open. */
-bool descriptor_spec_is_file(const Mosix__JobSpec *s, unsigned int stream);
-/* True if the job gets a relayed file for it (job/guest/relayed_files.h), or else a lent one. */
-bool descriptor_spec_is_relayed(const Mosix__JobSpec *s, unsigned int stream);
-/* Returns the deputy's descriptor of that file, or -1. A checkpoint of 0.9 lacks this fact. */
-int descriptor_spec_find_relayed(const Mosix__JobSpec *s, unsigned int stream);
-/* Returns the descriptor whose file the job has at home for @stream (job/guest/lent_files.h). */
-const Mosix__Descriptor *descriptor_spec_find_lent(const Mosix__JobSpec *s, unsigned int stream);
+/* The second takes a descriptor as the job has got it. LINK_CONTROL has no traits. */
+struct job_stream descriptor_spec_stream(const Mosix__JobSpec *s, unsigned int stream);
+struct job_stream descriptor_spec_stream_at(const Mosix__JobSpec *s, uint32_t fd);
+/* True if any stream lends its file. */
 bool descriptor_spec_has_lent(const Mosix__JobSpec *s);
-/* Returns the descriptor of @stream if the job claims that input (job/guest/tether/claims.h). */
-const Mosix__Descriptor *descriptor_spec_find_claimed(const Mosix__JobSpec *s, unsigned int stream);
 /* True if the job may have the file of -o (job/guest/tether/seeks.h), also that of its caller. */
 bool descriptor_spec_may_append_until_seek(const Mosix__JobSpec *s);
 /* True if the job has begun with a carried descriptor. mosix-init takes those from a bundle. */

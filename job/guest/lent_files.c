@@ -10,6 +10,7 @@
 #include "ckpt/process/snapshot.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/fd.h"
 #include "common/number.h"
 #include "job/container/descriptor_spec.h"
 #include "job/guest/carried/deputy_fds.h"
@@ -18,7 +19,7 @@ static_assert(LENT_MAX == 2 + LINK_EXTRA_MAX, "one for each output");
 
 static struct {
 	struct lent_file list[LENT_MAX];
-	int former_ends[LENT_MAX]; /* the job's; they keep the streams open */
+	int former_ends[LENT_MAX]; /* the job's, which keep the streams open; -1 for a pipe */
 	size_t count;
 	/* Both have the link_output_bit() of streams. Linux lets epoll watch no regular file. */
 	uint64_t lent, watched;
@@ -30,25 +31,24 @@ static uint64_t pipe_inode(struct streams *s, unsigned int stream)
 	return number_after(streams_stdio(s)->pipe_keys[stream], "[", 10);
 }
 
-bool lent_files_replace(const struct job_copy *c, struct streams *s, unsigned int stream, int *fd)
+bool lent_files_replace(struct streams *s, unsigned int stream, int number, mode_t type, int *fd)
 {
-	const Mosix__Descriptor *d = descriptor_spec_find_lent(c->spec, stream);
 	struct lent_file *file = &files.list[files.count];
 	struct statx st;
 	int real;
 
-	if (!d || files.count == LENT_MAX || (files.lent | files.watched) & link_output_bit(stream))
+	if (files.count == LENT_MAX || (files.lent | files.watched) & link_output_bit(stream))
 		return false;
-	real = deputy_fds_copy_file((int)d->number, &st);
+	real = deputy_fds_copy_file(number, type, &st);
 	if (real < 0)
 		return false;
 	*file = lent_file_from(&st);
 	file->pipe = pipe_inode(s, stream);
 	file->deputy = deputy_fds_pid();
-	file->number = (int32_t)d->number;
+	file->number = number;
 	snapshot_hide_lent(file);
 	files.lent |= link_output_bit(stream);
-	files.former_ends[files.count++] = *fd;
+	files.former_ends[files.count++] = type == S_IFREG ? *fd : -1;
 	*fd = real;
 	return true;
 }
@@ -62,17 +62,22 @@ size_t lent_files_list(const struct lent_file **ret)
 void lent_files_end(void)
 {
 	while (files.count)
-		close(files.former_ends[--files.count]);
+		fd_close(files.former_ends[--files.count]);
 }
 
 /* -------------------------------------------------------------------------------- moving */
 
+static bool stands_for_file(const Mosix__JobSpec *spec, unsigned int stream)
+{
+	const struct stream_kind kind = descriptor_spec_stream(spec, stream).kind;
+
+	return kind.lends_file || kind.is_relayed;
+}
+
 bool lent_files_await_output(const struct job_copy *c, const struct streams *s)
 {
 	for (unsigned int i = 0; i < LINK_STREAM_END; i++)
-		if ((descriptor_spec_find_lent(c->spec, i) ||
-		     descriptor_spec_is_relayed(c->spec, i)) &&
-		    !streams_is_idle(s, i))
+		if (stands_for_file(c->spec, i) && !streams_is_idle(s, i))
 			return true;
 	return false;
 }
@@ -93,7 +98,7 @@ static int join_offsets(struct snapshot *job)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < files.count; i++)
-		if (has_further_open(job, files.list[i].number))
+		if (files.former_ends[i] >= 0 && has_further_open(job, files.list[i].number))
 			r = deputy_fds_seek_end(files.list[i].number);
 	return r;
 }
@@ -110,7 +115,7 @@ static uint64_t find_watched(const struct job_copy *c, struct streams *s, struct
 			char field[32];
 
 			snprintf(field, sizeof(field), " ino:%" PRIx64 " ", pipe_inode(s, i));
-			if (descriptor_spec_find_lent(c->spec, i) && strstr(info, field))
+			if (strstr(info, field) && stands_for_file(c->spec, i))
 				watched |= link_output_bit(i);
 		}
 	}
@@ -135,8 +140,8 @@ static void pack_numbers(const struct job_copy *c, struct streams *s, struct sna
 		add_number(&n, (uint32_t)h->number);
 	for (struct holding *h = NULL; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
 		if (holding_is(h, RELAYED_PREFIX) &&
-		    descriptor_spec_find_lent(
-			    c->spec, stdio_find_stream(streams_stdio(s), holding_link(h).s)))
+		    stands_for_file(c->spec,
+				    stdio_find_stream(streams_stdio(s), holding_link(h).s)))
 			add_number(&n, (uint32_t)h->number);
 	pack_u8(p, n.count);
 	for (size_t i = 0; i < n.count; i++)
@@ -168,7 +173,7 @@ void lent_files_unpack(const struct job_copy *c, struct unpacker *u)
 
 static void add_if_lent(struct lent_numbers *n, const Mosix__JobSpec *spec, uint32_t number)
 {
-	if (descriptor_spec_find_lent(spec, descriptor_spec_stream_of(spec, number)))
+	if (descriptor_spec_stream_at(spec, number).kind.lends_file)
 		add_number(n, number);
 }
 

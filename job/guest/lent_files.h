@@ -25,8 +25,11 @@ struct lent_numbers {
 	uint8_t count;
 };
 
-/* Replaces *@fd, the job's end of the idle @stream, if it can. Returns true if it has. */
-bool lent_files_replace(const struct job_copy *c, struct streams *s, unsigned int stream, int *fd);
+/*
+ * Replaces *@fd, the job's end of the idle @stream, by the deputy's descriptor @number if that has
+ * this @type. Returns true if it has. For S_IFIFO, the former end stays the caller's.
+ */
+bool lent_files_replace(struct streams *s, unsigned int stream, int number, mode_t type, int *fd);
 /* Returns the number of files that the job has got. */
 size_t lent_files_list(const struct lent_file **ret);
 /* Ends the streams, when the job has no process left. */

@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/proc.h"
+#include "job/container/descriptor_spec.h"
 #include "job/container/job_spec.h"
 #include "job/guest/carried/deputy_fds.h"
 #include "job/guest/event_loop.h"
@@ -66,7 +67,7 @@ static bool has_lent(void)
 static void end_stream(unsigned int stream)
 {
 	close(pipes.former_ends[stream]);
-	close(pipes.places[stream]);
+	fd_close(pipes.places[stream]);
 	pipes.lent.keys[stream][0] = '\0';
 }
 
@@ -74,8 +75,13 @@ static void end_stream(unsigned int stream)
 static int clear_held(const char *cgroup, struct lent *lent)
 {
 	_cleanup_snapshot_ struct snapshot *job = snapshot_take(cgroup);
+	const struct lent_file *named;
 	int left = 0;
 
+	for (struct holding *h = nullptr; (named = snapshot_next_lent(job, &h));)
+		for (unsigned int s = 0; s < LINK_STREAM_END; s++)
+			if (number_after(lent->keys[s], "[", 10) == named->pipe)
+				lent->keys[s][0] = '\0';
 	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
 		left += lent->keys[s][0] != '\0';
 	for (struct holding *h = NULL; left && snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
@@ -178,12 +184,12 @@ static void enlarge(int fd, int model)
 		(void)fcntl(fd, F_SETPIPE_SZ, MIN(bytes, (int)STDIO_PIPE_MAX));
 }
 
-static bool lend(unsigned int stream, uint32_t number, int *fd)
+static bool lend(unsigned int stream, int number, int *fd)
 {
 	_cleanup_(deputy_pipe_done) struct deputy_pipe real = {.place = -1, .fd = -1};
 	const bool is_input = link_is_input(stream);
 
-	deputy_fds_open_pipe(number, is_input ? O_RDONLY : O_WRONLY, &real);
+	deputy_fds_open_pipe((uint32_t)number, is_input ? O_RDONLY : O_WRONLY, &real);
 	if (real.fd < 0 || (!is_input && is_lent_for_input(real.key)))
 		return false;
 	if (inotify_add_watch(pipes.inotify, fd_link(real.place).s, IN_CLOSE) < 0) {
@@ -206,47 +212,55 @@ static unsigned int find_stream(int fd)
 	return stdio_find_stream(streams_stdio(pipes.streams), fd_link(fd).s);
 }
 
-static const Mosix__Descriptor *find_descriptor(unsigned int stream)
-{
-	const Mosix__JobSpec *spec = pipes.copy->spec;
-
-	for (size_t i = 0; i < spec->n_descriptors; i++)
-		if (spec->descriptors[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
-		    spec->descriptors[i]->source == stream)
-			return spec->descriptors[i];
-	return NULL;
-}
-
 unsigned int lent_pipes_replace_input(int *fd)
 {
 	const unsigned int stream = find_stream(*fd);
-	const Mosix__Descriptor *d = find_descriptor(stream);
+	const struct job_stream found = descriptor_spec_stream(pipes.copy->spec, stream);
 
-	if (!d || !d->on_demand || d->unused || !pipes.copy->spec->exact_streams ||
+	if (!found.kind.is_on_demand || !found.kind.lends_pipe ||
 	    !(streams_find_settled(pipes.streams) & link_output_bit(stream)))
 		return LINK_CONTROL;
-	return lend(stream, d->number, fd) ? stream : LINK_CONTROL;
+	return lend(stream, found.number, fd) ? stream : LINK_CONTROL;
 }
 
 /* If a restored job's caller has left a descriptor out, the deputy may use that number itself. */
-static bool is_inherited_output(uint32_t number)
+static bool is_inherited_output(int number)
 {
-	const uint64_t flags = proc_fd_number(deputy_fds_pid(), (int)number, "\nflags:", 8);
+	const uint64_t flags = proc_fd_number(deputy_fds_pid(), number, "\nflags:", 8);
 
 	return (flags & O_ACCMODE) != O_RDONLY && !(flags & O_CLOEXEC);
+}
+
+/* criu cannot take a named pipe for a stream, so the job gets it like a file. */
+static bool lend_named(unsigned int stream, int number, int *fd)
+{
+	const int former_end = *fd;
+
+	/* It would keep the workers of a family at home. */
+	if (job_spec_is_in_family(pipes.copy->spec) ||
+	    !lent_files_replace(pipes.streams, stream, number, S_IFIFO, fd))
+		return false;
+	memcpy(pipes.lent.keys[stream], streams_stdio(pipes.streams)->pipe_keys[stream],
+	       STDIO_KEY_MAX);
+	pipes.places[stream] = -1;
+	pipes.former_ends[stream] = former_end;
+	pipes.misses_closes = true;
+	lent_pipes_note_close();
+	return true;
 }
 
 bool lent_pipes_replace_output(int *fd)
 {
 	const unsigned int stream = find_stream(*fd);
-	const Mosix__Descriptor *d = find_descriptor(stream);
-	const uint32_t number = d ? d->number : stream;
+	const struct job_stream found = descriptor_spec_stream(pipes.copy->spec, stream);
 
-	if (stream == LINK_CONTROL || link_is_input(stream) || (d && d->unused) ||
-	    !streams_is_idle(pipes.streams, stream) || !is_inherited_output(number))
+	if (stream == LINK_CONTROL || link_is_input(stream) ||
+	    !streams_is_idle(pipes.streams, stream) || !is_inherited_output(found.number))
 		return false;
-	return !lend(stream, number, fd) &&
-	       lent_files_replace(pipes.copy, pipes.streams, stream, fd);
+	if (found.kind.lends_file)
+		return lent_files_replace(pipes.streams, stream, found.number, S_IFREG, fd);
+	return found.kind.lends_pipe && !lend(stream, found.number, fd) &&
+	       lend_named(stream, found.number, fd);
 }
 
 void lent_pipes_copy_sizes(void)
@@ -254,7 +268,7 @@ void lent_pipes_copy_sizes(void)
 	for (unsigned int s = 0; s < LINK_STREAM_END; s++) {
 		_cleanup_fd_ int real = -1;
 
-		if (!is_lent(s) || link_is_input(s))
+		if (!is_lent(s) || link_is_input(s) || pipes.places[s] < 0)
 			continue;
 		real = fd_reopen(pipes.places[s], O_WRONLY);
 		enlarge(pipes.former_ends[s], real);

@@ -9,8 +9,8 @@
  * The stream stays idle, and takes the pipe's name, so a move or checkpoint carries it as usual. It
  * ends soon after the job has closed the pipe, and the deputy then closes its descriptor too.
  *
- * Only an anonymous pipe that the user may open is lent. The job gets a new open file of it, so its
- * flags affect nobody else.
+ * The job gets a new open file of an anonymous pipe, so the user must be able to open that. It gets
+ * a named one as a lent file (lent_files.h).
  */
 #ifndef MOSIX_JOB_GUEST_LENT_PIPES_H
 #define MOSIX_JOB_GUEST_LENT_PIPES_H

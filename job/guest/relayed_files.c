@@ -514,33 +514,26 @@ static bool handle(void *arg, const struct relayed_request *q)
 
 /* --------------------------------------------------------------------------- the guest */
 
-static bool appends(const Mosix__JobSpec *spec, unsigned int stream)
-{
-	for (size_t i = 0; i < spec->n_append_fds; i++)
-		if (descriptor_spec_stream_of(spec, spec->append_fds[i]) == stream)
-			return true;
-	return false;
-}
-
 int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
 {
 	const Mosix__JobSpec *spec = r->mount.copy->spec;
 	const unsigned int stream = *fd < 0 || !spec->n_file_fds
 					    ? LINK_CONTROL
 					    : stdio_find_stream(r->mount.stdio, fd_link(*fd).s);
+	const struct job_stream found = descriptor_spec_stream(spec, stream);
 	int result;
 
-	if (!descriptor_spec_is_relayed(spec, stream))
+	if (!found.kind.is_relayed)
 		return 0;
 	fd_close(r->files[stream].pipe);
 	r->files[stream].pipe = steal_fd(fd);
-	r->files[stream].home_fd = descriptor_spec_find_relayed(spec, stream);
+	/* The deputy in a checkpoint of 0.9 cannot be asked for attributes or data. */
+	r->files[stream].home_fd = spec->n_file_inodes ? found.number : -1;
 	streams_begin_file(r->streams, stream);
 	result = r->mount.buffer ? 0 : relayed_mount_start(&r->mount);
 	r->is_inheriting = true;
 	if (result == 0)
-		result =
-			relayed_mount_open(&r->mount, stream, appends(spec, stream) ? O_APPEND : 0);
+		result = relayed_mount_open(&r->mount, stream, found.appends ? O_APPEND : 0);
 	r->is_inheriting = false;
 	if (result < 0)
 		return err_sys(e, result, "cannot mount a FUSE file for the job's output");

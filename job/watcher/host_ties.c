@@ -20,26 +20,16 @@ static bool is_same_file(const struct holding *h, pid_t pid, int fd)
 	return syscall(SYS_kcmp, h->pid, pid, KCMP_FILE, h->number, fd) == 0;
 }
 
-static bool is_on_demand(const Mosix__JobSpec *spec, unsigned int stream)
-{
-	for (size_t i = 0; i < spec->n_descriptors; i++)
-		if (spec->descriptors[i]->on_demand && spec->descriptors[i]->source == stream)
-			return true;
-	return false;
-}
-
 /* A new deputy cannot see readers outside its host, and reads ahead unless it sees one inside. */
 static bool is_tied_input(const struct holding *h, const Mosix__JobSpec *spec,
 			  const struct stdio *stdio)
 {
 	const unsigned int stream = stdio_find_stream(stdio, holding_link(h).s);
+	const struct stream_kind kind = descriptor_spec_stream(spec, stream).kind;
 	struct proc_stat st;
 
-	if (stream == LINK_CONTROL || !link_is_input(stream))
-		return false;
-	return descriptor_spec_is_file(spec, stream) ||
-	       (is_on_demand(spec, stream) &&
-		(proc_stat(h->pid, &st) < 0 || !is_same_file(h, st.parent, h->number)));
+	return kind.is_on_demand && (!kind.lends_pipe || proc_stat(h->pid, &st) < 0 ||
+				     !is_same_file(h, st.parent, h->number));
 }
 
 const char *host_ties_of_program(pid_t pid, const Mosix__JobSpec *spec, const struct stdio *stdio)

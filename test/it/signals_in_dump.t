@@ -365,7 +365,7 @@ resumed() { # CALL WANTED
 		has_state() { until grep -q "^State:.\$1" /proc/\$process/status; do sleep 0.02; done; }
 		has_state S; kill -STOP \$process; has_state T; kill -CONT \$process; has_state S
 		mosixctl migrate -q \$! n2 2>&1 | grep -o 'stopped and continued' || true
-		echo >&3; wait
+		echo >&3; wait \$!
 	SH
 	)" "$2"
 }

@@ -110,21 +110,30 @@ int deputy_fds_copy(int number)
 	return steal_fd(&fd);
 }
 
+static bool is_named(int fd)
+{
+	char first = '\0';
+
+	return readlink(fd_link(fd).s, &first, 1) > 0 && first == '/';
+}
+
 /*
  * The deputy may execute a privileged program at any moment. But if it has the open file both
  * before and after a look by the user, that is a file of the user's own process.
  */
-int deputy_fds_copy_file(int number, struct statx *ret)
+int deputy_fds_copy_file(int number, mode_t type, struct statx *ret)
 {
 	_cleanup_fd_ int before = find_place((uint32_t)number), fd = -1, after = -1;
 
-	if (before < 0 || !lent_file_stat(before, ret) || !S_ISREG(ret->stx_mode))
+	if (before < 0 || !lent_file_stat(before, ret) || (ret->stx_mode & S_IFMT) != type ||
+	    (type == S_IFIFO && !is_named(before)))
 		return -EBADF;
 	fd = pidfd_getfd(deputy.pidfd, number, 0);
 	after = find_place((uint32_t)number);
 	if (fd < 0 || after < 0 ||
 	    syscall(SYS_kcmp, getpid(), deputy.pid, KCMP_FILE, fd, number) != 0 ||
-	    !lent_file_stat(fd, ret) || !S_ISREG(ret->stx_mode))
+	    !lent_file_stat(fd, ret) || (ret->stx_mode & S_IFMT) != type ||
+	    (type == S_IFIFO && (fcntl(fd, F_GETFL) & O_ACCMODE) != O_WRONLY))
 		return -EPERM;
 	return steal_fd(&fd);
 }
@@ -135,7 +144,7 @@ static int seek_end(void *number)
 	int fd, r;
 
 	deputy.pidfd = pidfd_open(deputy.pid, 0);
-	fd = deputy_fds_copy_file(*(int *)number, &(struct statx){});
+	fd = deputy_fds_copy_file(*(int *)number, S_IFREG, &(struct statx){});
 	r = fd < 0 ? fd : file_user_become(&user);
 	if (r < 0)
 		return r;

@@ -26,8 +26,11 @@ void deputy_pipe_done(struct deputy_pipe *p);
 
 /* Returns a duplicate of the descriptor @number, or a negative errno. */
 int deputy_fds_copy(int number);
-/* The same if it is a regular file. @ret gets the result of lent_file_stat(). */
-int deputy_fds_copy_file(int number, struct statx *ret);
+/*
+ * The same if it has this @type: a regular file, or a named pipe that it only writes. @ret gets the
+ * result of lent_file_stat().
+ */
+int deputy_fds_copy_file(int number, mode_t type, struct statx *ret);
 /* Moves the offset of such a file to its end. Returns 0 or a negative errno. */
 int deputy_fds_seek_end(int number);
 

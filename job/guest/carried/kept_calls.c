@@ -283,10 +283,12 @@ static bool send_piece(struct errand *e)
 int kept_call_find_relayed(const Mosix__JobSpec *spec, const struct held_call *call)
 {
 	const uint64_t fd = call->args[1] ^ (KEY_OF_KEPT | KEY_OF_RELAYED);
+	struct job_stream stream;
 
 	if (!stat_shim_serves(call->number) || !is_from_shim(call) || fd > INT_MAX)
 		return -1;
-	return descriptor_spec_find_relayed(spec, descriptor_spec_stream_of(spec, (uint32_t)fd));
+	stream = descriptor_spec_stream_at(spec, (uint32_t)fd);
+	return stream.kind.is_relayed ? stream.number : -1;
 }
 
 static void ask(struct errand *e)

@@ -20,7 +20,7 @@
 #define SEEK_MS 60000
 
 /* mosix-init keeps each file that the job has opened again (job/init/descriptors.c). */
-static const Mosix__Descriptor *find_file(const struct job_copy *c, const struct held_call *call)
+static unsigned int find_file(const struct job_copy *c, const struct held_call *call)
 {
 	for (size_t i = 0; i < c->spec->n_descriptors; i++) {
 		const Mosix__Descriptor *d = c->spec->descriptors[i];
@@ -28,34 +28,34 @@ static const Mosix__Descriptor *find_file(const struct job_copy *c, const struct
 		if (d->is_claimed && d->has_inode &&
 		    !syscall(SYS_kcmp, c->init, call->tid, KCMP_FILE, d->number,
 			     (uint32_t)call->args[0]))
-			return d;
+			return d->source;
 	}
-	return nullptr;
+	return LINK_CONTROL;
 }
 
 bool claims_find(struct claims *c, const struct held_call *call, struct deputy_call *ret)
 {
 	const uint64_t *a = call->args;
-	const Mosix__Descriptor *d;
+	struct job_stream found;
+	unsigned int stream;
+	bool is_file;
 
 	if (call->number != SYS_read && call->number != SYS_lseek &&
 	    (call->number != SYS_copy_file_range || a[1]))
 		return false;
 	claims_forget(c, call->tid);
-	d = find_file(c->copy, call);
-	if (!d && call->number == SYS_read && a[2]) {
-		d = descriptor_spec_find_claimed(
-			c->copy->spec,
-			stdio_find_stream(streams_stdio(c->streams),
-					  proc_path(call->tid, "fd/%u", (uint32_t)a[0]).s));
-		d = d && !d->has_inode ? d : nullptr;
-	}
-	if (!d || c->inputs[d->source].is_alone)
+	stream = find_file(c->copy, call);
+	is_file = stream != LINK_CONTROL;
+	if (!is_file && call->number == SYS_read && a[2])
+		stream = stdio_find_stream(streams_stdio(c->streams),
+					   proc_path(call->tid, "fd/%u", (uint32_t)a[0]).s);
+	found = descriptor_spec_stream(c->copy->spec, stream);
+	if (!found.kind.is_claimed || found.kind.is_own_file != is_file ||
+	    c->inputs[stream].is_alone)
 		return false;
-	c->inputs[d->source].is_file = d->has_inode;
-	c->inputs[d->source].number = (int)d->number;
-	*ret = (struct deputy_call){LINK_CALL_CLAIM,
-				    {d->source, a[call->number == SYS_read ? 2 : 4]}};
+	c->inputs[stream].is_file = is_file;
+	c->inputs[stream].number = found.number;
+	*ret = (struct deputy_call){LINK_CALL_CLAIM, {stream, a[call->number == SYS_read ? 2 : 4]}};
 	if (call->number == SYS_lseek) {
 		ret->args[0] |= ((uint64_t)(uint32_t)a[2] + 1) << LINK_WHENCE_SHIFT;
 		ret->args[1] = a[1];

@@ -41,7 +41,7 @@ int deputy_call_find_lent(const struct shared_input *input, const struct held_ca
 	const uint64_t fd = call->args[0];
 	const unsigned int stream = find_stream(streams_stdio(input->streams), call->tid, fd);
 
-	return descriptor_spec_find_lent(input->copy->spec, stream) ? (int)fd : -1;
+	return descriptor_spec_stream(input->copy->spec, stream).kind.lends_file ? (int)fd : -1;
 }
 
 static uint64_t find_written(const struct stdio *stdio, pid_t tid, uint64_t fds)

@@ -223,11 +223,10 @@ static uint8_t list_claimed(const Mosix__JobSpec *spec, uint32_t ret[CLAIMS_FDS_
 	for (size_t i = 0; i < spec->n_descriptors && count < CLAIMS_FDS_MAX; i++) {
 		const uint32_t number = spec->descriptors[i]->number;
 
-		if (number &&
-		    descriptor_spec_find_claimed(spec, descriptor_spec_stream_of(spec, number)))
+		if (number && descriptor_spec_stream_at(spec, number).kind.is_claimed)
 			ret[count++] = number;
 	}
-	return count > 1 || descriptor_spec_find_claimed(spec, LINK_IN) ? count : 0;
+	return count > 1 || descriptor_spec_stream(spec, LINK_IN).kind.is_claimed ? count : 0;
 }
 
 /* Appends the calls of claims.h. Returns the new count. */

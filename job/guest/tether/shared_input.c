@@ -42,13 +42,10 @@ uint8_t shared_input_list(const Mosix__JobSpec *spec, uint32_t ret[SHARED_INPUT_
 bool shared_input_is_at_home(const struct shared_input *s, unsigned int stream)
 {
 	const struct stdio *stdio = streams_stdio(s->streams);
-	const Mosix__JobSpec *spec = s->copy->spec;
 
-	for (size_t i = 0; i < spec->n_descriptors; i++)
-		if (spec->descriptors[i]->on_demand && spec->descriptors[i]->source == stream)
-			return !s->inputs[stream].is_open && !stdio->input_ended[stream] &&
-			       !stdio_unread(stdio, stream);
-	return false;
+	return descriptor_spec_stream(s->copy->spec, stream).kind.is_on_demand &&
+	       !s->inputs[stream].is_open && !stdio->input_ended[stream] &&
+	       !stdio_unread(stdio, stream);
 }
 
 static bool is_named(const struct awaited *a, const char *name)
@@ -83,8 +80,8 @@ static void want(struct shared_input *s, unsigned int stream, bool is_for_read)
 
 static bool can_get_pipe(const struct shared_input *s, unsigned int stream)
 {
-	return stream != LINK_TTY_IN && s->copy->spec->exact_streams && !s->stays &&
-	       !job_copy_is_at_home(s->copy) && !descriptor_spec_is_file(s->copy->spec, stream);
+	return stream != LINK_TTY_IN && !s->stays && !job_copy_is_at_home(s->copy) &&
+	       descriptor_spec_stream(s->copy->spec, stream).kind.lends_pipe;
 }
 
 /* A job cannot come home while others wait for its lock. With that lock, it reads alone. */
