@@ -161,6 +161,8 @@ int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 		return 0;
 	if (m->deputy_stop)
 		hold_confirm_stop(j, m->deputy_stop);
+	if (m->wakes_deputy && job_has_stopped_deputy(j))
+		(void)job_wake_deputy(j, true);
 	if (m->signal)
 		checkpoints_note_signal(j, m->signal);
 	first = j->signals.seq - j->signals.count + 1;

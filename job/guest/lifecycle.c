@@ -75,7 +75,8 @@ static struct {
 	struct err delivery; /* what the user must know about them */
 	struct err loss;     /* see check_lost_writes() */
 	Mosix__GuestExited exited;
-	int untold_stop; /* a signal */
+	int untold_stop;  /* a signal */
+	bool deputy_lags; /* it stands for a stop that is over, and has sent no SIGCONT since */
 	uint64_t stop_fence;
 	uint64_t deputy_stop; /* the last one that home has told us of (GuestSignal) */
 	bool must_confirm;    /* that one */
@@ -460,9 +461,25 @@ static void tell_stop(const struct guest *g)
 	life.untold_stop = 0;
 }
 
+static void wake_deputy(const struct guest *g)
+{
+	Mosix__GuestSignal m = MOSIX__GUEST_SIGNAL__INIT;
+
+	m.has_job = m.has_gen = m.has_wakes_deputy = m.wakes_deputy = true;
+	m.job = g->copy.job;
+	m.gen = g->copy.gen;
+	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
+}
+
 static void on_main_status(struct guest *g, int status)
 {
 	life.status = (uint32_t)status;
+	/* Another process, or a timer, has continued or killed the job. */
+	if (g->copy.stopped && !life.untold_stop &&
+	    (status & INIT_ORPHANS || !WIFSTOPPED(status))) {
+		life.deputy_lags = true;
+		wake_deputy(g);
+	}
 	if (status & INIT_ORPHANS) {
 		g->copy.stopped = false;
 		if (!job_spec_shares_memory(g->copy.spec) || g->copy.spec->detach)
@@ -618,6 +635,14 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 	return false;
 }
 
+bool guest_takes_continue(const struct guest *g)
+{
+	const bool is_for_earlier_stop = life.deputy_lags && g->copy.stopped;
+
+	life.deputy_lags = false;
+	return !is_for_earlier_stop;
+}
+
 bool guest_signal(struct guest *g, int sig, bool group)
 {
 	return pass_signal(g, sig, group ? INIT_TO_GROUP : 0);
@@ -678,6 +703,10 @@ static void stop_with_deputy(struct guest *g, uint64_t id)
 	if (id == life.deputy_stop)
 		return;
 	streams_catch_up(g->streams);
+	if (life.deputy_lags) {
+		wake_deputy(g);
+		return;
+	}
 	if (!g->copy.stopped) {
 		if (!pass_signal(g, SIGSTOP, INIT_TO_GROUP))
 			return;

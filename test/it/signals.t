@@ -160,6 +160,20 @@ after_stop() { # SIGNAL STATUS
 try "mosixctl continues a job that it has stopped, and its mosix-run" after_stop CONT 0
 try "if it kills that job, its mosix-run ends too" after_stop KILL 137
 
+# shellcheck disable=SC2016
+ended_inside() { # NODE SIGNAL STATUS
+	assert_eq "$(lab sh -u alice n1 timeout -s KILL 60 bash -c 'cd "$(mktemp -d)"
+		mosix-run -n $0 sh -c "{ until [ -e go ]; do sleep 0.02; done; kill -$1 \$\$; } &
+			kill -STOP \$\$; until [ -e end ]; do sleep 0.02; done" </dev/null >/dev/null 2>&1 &
+		until grep -q "^State:.T" /proc/$!/status; do sleep 0.02; done; : >go
+		while grep -qs "^State:.T" /proc/$!/status; do sleep 0.02; done
+		: >end; wait $!; echo $?; rm -r "$PWD"' "$1" "$2" 2>/dev/null)" "$3" "the status of mosix-run"
+}
+for node in n1 n2; do
+	try "mosix-run goes on if another process continues its job on $node" ended_inside $node CONT 0
+	try "it ends if that process kills the stopped job on $node" ended_inside $node KILL 137
+done
+
 # The deputy may learn of the stop after home has its acknowledgement, and stop only after the SIGCONT.
 # shellcheck disable=SC2016
 quick_turns() {
