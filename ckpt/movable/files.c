@@ -91,6 +91,14 @@ static bool appends(struct holding *h)
 	return info && number_after(info, "\nflags:", 8) & O_APPEND;
 }
 
+static bool is_left_to_deputy(const struct movable_job *job, const struct holding *h)
+{
+	for (size_t i = 0; h->kind == HOLDS_DESCRIPTOR && i < job->file_count; i++)
+		if (holding_is_same_file(h, job->split_pid, (int)job->file_fds[i]))
+			return true;
+	return false;
+}
+
 /* Returns -ESRCH if the process no longer holds the file. */
 static int check_path(struct look *l, struct holding *h, const char *name)
 {
@@ -107,7 +115,7 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 	if (S_ISBLK(st.stx_mode) ||
 	    (S_ISCHR(st.stx_mode) && !can_move_device(st.stx_rdev_major, st.stx_rdev_minor)))
 		look_report(l, RESOURCE_DEVICE, h, NULL);
-	else if (!is_terminal(&st) && !is_on_own_mount(l, &st))
+	else if (!is_terminal(&st) && !is_on_own_mount(l, &st) && !is_left_to_deputy(l->job, h))
 		look_report(l, RESOURCE_FOREIGN_MOUNT, h, NULL);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)
 		look_report(l, RESOURCE_LARGE_DELETED, h, NULL);

@@ -32,6 +32,10 @@ struct movable_job {
 	size_t mount_count;
 	const ino_t *stdio; /* the pipes whose other end the guest holds */
 	size_t stdio_count;
+	/* In a split, pipes replace these files of that process; they may be lent ones. */
+	pid_t split_pid;
+	const uint32_t *file_fds;
+	size_t file_count;
 	uint64_t parked_bytes_max; /* the most memory for which it may wait while parked */
 	bool is_at_home, is_frozen, has_network;
 	bool is_in_family, is_automatic_child;

@@ -407,7 +407,9 @@ static int continue_write(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 
 static int prepare_for_dump(pid_t tid, struct user_regs_struct *r, uint64_t usec)
 {
-	return resumed_sleep_renew(tid, r) ? 1 : short_write_continue(tid, r);
+	const int renewed = resumed_sleep_renew(tid, r);
+
+	return renewed ? renewed : short_write_continue(tid, r);
 }
 
 static int repair_regs(pid_t tid, struct user_regs_struct *r, uint64_t usec)
@@ -621,7 +623,7 @@ static int try_thread(void *arg, pid_t pid, pid_t tid)
 	struct change *c = arg;
 	const int r = change_thread(c, pid, tid);
 
-	if (c->error == 0)
+	if (c->error == 0 || r == -ERESTART)
 		c->error = r;
 	return 0;
 }

@@ -2,6 +2,7 @@
 /* Rules out the calls that cannot have slept with a thread's arguments; see resumed_sleeps.h. */
 #include "ckpt/process/resumed_sleeps.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <sys/param.h>
 #include <sys/syscall.h>
@@ -73,15 +74,25 @@ bool resumed_sleep_is_unknown(pid_t tid)
 	return held_call_of(tid, &c) && c.number == SYS_restart_syscall && find_call(&c) == NO_CALL;
 }
 
-bool resumed_sleep_renew(pid_t tid, struct user_regs_struct *r)
+/* After a SIGCONT, the thread goes back to its `syscall` instruction first. */
+static bool is_about_to_resume(const struct held_call *c, const struct user_regs_struct *r)
+{
+	uint8_t code[2];
+
+	return r->rax == SYS_restart_syscall && held_call_read(c, r->rip, code, sizeof(code)) &&
+	       code[0] == 0x0f && code[1] == 0x05;
+}
+
+int resumed_sleep_renew(pid_t tid, struct user_regs_struct *r)
 {
 	const struct held_call c = {tid, .args = {r->rdi, r->rsi, r->rdx, r->r10}};
-	const long call = r->orig_rax == SYS_restart_syscall && r->rax == (uint64_t)-RESTARTBLOCK
-				  ? find_call(&c)
-				  : NO_CALL;
+	long call;
 
+	if (r->orig_rax != SYS_restart_syscall || r->rax != (uint64_t)-RESTARTBLOCK)
+		return is_about_to_resume(&c, r) ? -ERESTART : 0;
+	call = find_call(&c);
 	if (call == NO_CALL)
-		return false;
+		return -ERESTART;
 	r->orig_rax = (uint64_t)call;
 	/* The kernel has stored the rest of a sleep. A futex may always wake without a reason. */
 	if (call == SYS_nanosleep)
@@ -90,5 +101,5 @@ bool resumed_sleep_renew(pid_t tid, struct user_regs_struct *r)
 		r->rdx = r->r10;
 	else if (call == SYS_futex)
 		r->rax = 0;
-	return true;
+	return 1;
 }

@@ -13,7 +13,10 @@
 
 /* True if the thread is in such a sleep, and could not make it anew. */
 bool resumed_sleep_is_unknown(pid_t tid);
-/* Changes the registers of a stopped thread for that. Returns false if it has not. */
-bool resumed_sleep_renew(pid_t tid, struct user_regs_struct *r);
+/*
+ * Changes the registers of a stopped thread for that, and returns 1. Returns 0 if it is in no such
+ * sleep, or -ERESTART if it cannot make it anew.
+ */
+int resumed_sleep_renew(pid_t tid, struct user_regs_struct *r);
 
 #endif

@@ -393,8 +393,7 @@ static int save_waits(const struct saving *v)
 /* A thread that cannot be stopped keeps its short count, as after a stop signal. */
 static int prepare_calls(const struct saving *v)
 {
-	(void)calls_prepare_dump(v->s->cmd->cgroup);
-	return 0;
+	return calls_prepare_dump(v->s->cmd->cgroup) == -ERESTART ? -EAGAIN : 0;
 }
 
 /* Shortens their timeouts by the time that they have already waited. */

@@ -41,7 +41,7 @@ static struct {
 
 	struct lent lent;
 	int former_ends[LINK_STREAM_END]; /* the job's; they keep the streams open */
-	int places[LINK_STREAM_END];      /* O_PATH, which counts as neither reader nor writer */
+	int places[LINK_STREAM_END];      /* O_PATH, so neither reader nor writer; -1 if named */
 
 	bool is_search_due;
 	bool misses_closes; /* a pipe has no watch */
@@ -231,25 +231,23 @@ static bool is_inherited_output(int number)
 	return (flags & O_ACCMODE) != O_RDONLY && !(flags & O_CLOEXEC);
 }
 
-/* criu cannot take a named pipe for a stream, so the job gets it like a file. */
-static bool lend_named(unsigned int stream, int number, int *fd)
+/* In a family, it would keep the workers at home. */
+static void lend_named(unsigned int stream, int number, int *fd)
 {
 	const int former_end = *fd;
 
-	/* It would keep the workers of a family at home. */
 	if (job_spec_is_in_family(pipes.copy->spec) ||
 	    !lent_files_replace(pipes.streams, stream, number, S_IFIFO, fd))
-		return false;
+		return;
 	memcpy(pipes.lent.keys[stream], streams_stdio(pipes.streams)->pipe_keys[stream],
 	       STDIO_KEY_MAX);
 	pipes.places[stream] = -1;
 	pipes.former_ends[stream] = former_end;
 	pipes.misses_closes = true;
 	lent_pipes_note_close();
-	return true;
 }
 
-bool lent_pipes_replace_output(int *fd)
+bool lent_pipes_replace_output(int *fd, bool is_start)
 {
 	const unsigned int stream = find_stream(*fd);
 	const struct job_stream found = descriptor_spec_stream(pipes.copy->spec, stream);
@@ -259,8 +257,9 @@ bool lent_pipes_replace_output(int *fd)
 		return false;
 	if (found.kind.lends_file)
 		return lent_files_replace(pipes.streams, stream, found.number, S_IFREG, fd);
-	return found.kind.lends_pipe && !lend(stream, found.number, fd) &&
-	       lend_named(stream, found.number, fd);
+	if (found.kind.lends_pipe && !lend(stream, found.number, fd) && is_start)
+		lend_named(stream, found.number, fd);
+	return false;
 }
 
 void lent_pipes_copy_sizes(void)
@@ -268,9 +267,13 @@ void lent_pipes_copy_sizes(void)
 	for (unsigned int s = 0; s < LINK_STREAM_END; s++) {
 		_cleanup_fd_ int real = -1;
 
-		if (!is_lent(s) || link_is_input(s) || pipes.places[s] < 0)
+		if (!is_lent(s) || link_is_input(s))
 			continue;
-		real = fd_reopen(pipes.places[s], O_WRONLY);
+		real = pipes.places[s] >= 0
+			       ? fd_reopen(pipes.places[s], O_WRONLY)
+			       : deputy_fds_copy_file(
+					 descriptor_spec_stream(pipes.copy->spec, s).number,
+					 S_IFIFO, &(struct statx){});
 		enlarge(pipes.former_ends[s], real);
 	}
 }

@@ -10,7 +10,8 @@
  * ends soon after the job has closed the pipe, and the deputy then closes its descriptor too.
  *
  * The job gets a new open file of an anonymous pipe, so the user must be able to open that. It gets
- * a named one as a lent file (lent_files.h).
+ * a named one as a lent file (lent_files.h), and only at its start: several open files of a
+ * running job would become one, and share their flags.
  */
 #ifndef MOSIX_JOB_GUEST_LENT_PIPES_H
 #define MOSIX_JOB_GUEST_LENT_PIPES_H
@@ -28,7 +29,7 @@ void lent_pipes_note_close(void);
  * returns true for those.
  */
 unsigned int lent_pipes_replace_input(int *fd);
-bool lent_pipes_replace_output(int *fd);
+bool lent_pipes_replace_output(int *fd, bool is_start);
 /* Makes each stream's pipe as large as the lent one. Call it before streams_pack(). */
 void lent_pipes_copy_sizes(void);
 /* Ends the streams, when the job has no process left. */

@@ -75,8 +75,10 @@ static struct {
 	struct err delivery; /* what the user must know about them */
 	struct err loss;     /* see check_lost_writes() */
 	Mosix__GuestExited exited;
-	int untold_stop;  /* a signal */
-	bool deputy_lags; /* it stands for a stop that is over, and has sent no SIGCONT since */
+	int untold_stop; /* a signal */
+	/* Both last until the deputy's next SIGCONT. */
+	bool has_told_stop; /* so the job has stopped before the deputy */
+	bool deputy_lags;   /* it stands for a stop that is over */
 	uint64_t stop_fence;
 	uint64_t deputy_stop; /* the last one that home has told us of (GuestSignal) */
 	bool must_confirm;    /* that one */
@@ -378,7 +380,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 	if (g->copy.spec->split)
 		return start_beside_root(g, s, e);
 	for (int i = 0; i < LINK_STREAM_END; i++)
-		(void)lent_pipes_replace_output(&child[i]);
+		(void)lent_pipes_replace_output(&child[i], true);
 	if (streams_stdio(g->streams)->err_to_out &&
 	    dup3(child[LINK_OUT], child[LINK_ERR], O_CLOEXEC) < 0)
 		return err_sys(e, -errno, "cannot create a pipe for the job");
@@ -454,10 +456,13 @@ static void tell_offsets(struct guest *g)
 /* A deputy that has stopped delivers nothing. The next copy would not tell it. */
 static void tell_stop(const struct guest *g)
 {
-	if (!carried_has_passed(g->carried, life.stop_fence) && job_copy_is_running(&g->copy))
+	if ((life.deputy_lags || !carried_has_passed(g->carried, life.stop_fence)) &&
+	    job_copy_is_running(&g->copy))
 		return;
-	if (life.untold_stop && g->copy.stopped)
+	if (life.untold_stop && g->copy.stopped) {
 		streams_tell_deputy(g->streams, LINK_STOPPED, life.untold_stop);
+		life.has_told_stop = true;
+	}
 	life.untold_stop = 0;
 }
 
@@ -620,6 +625,7 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 			streams_await_signal(g->streams);
 			guest_job_read_state(g);
 			g->copy.stops_for_deputy = false;
+			life.deputy_lags |= life.has_told_stop;
 		}
 		g->copy.stopped &= sig != SIGCONT;
 		life.killed |= sig == SIGKILL;
@@ -635,12 +641,12 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 	return false;
 }
 
-bool guest_takes_continue(const struct guest *g)
+bool guest_takes_continue(void)
 {
-	const bool is_for_earlier_stop = life.deputy_lags && g->copy.stopped;
+	const bool is_echo = life.deputy_lags && life.has_told_stop;
 
-	life.deputy_lags = false;
-	return !is_for_earlier_stop;
+	life.deputy_lags = life.has_told_stop = false;
+	return !is_echo;
 }
 
 bool guest_signal(struct guest *g, int sig, bool group)

@@ -128,19 +128,18 @@ next_reader() {
 try "a named pipe can get another reader" next_reader
 
 named_at_home() {
-	gives $'True False\nTrue False\nTrue False\nclosed' <<-'SH'
+	gives $'True False 131072\nFalse False 131072\nclosed\nclosed at home' <<-'SH'
 		mkfifo pipe; mosix-run -n n1 python3 -c 'from work import *
-		os.set_blocking(1, False)
-		for step in "123":
+		os.set_blocking(1, False); fcntl.fcntl(1, fcntl.F_SETPIPE_SZ, 131072)
+		for step in "12":
 		    is_real = os.path.samestat(os.fstat(1), os.stat("pipe"))
-		    print(is_real == (where() == "home"), os.get_blocking(1), flush=True); mark(step); await_file(step + ".done")
-		os.close(1); await_file("end")' >pipe & job=$!
-		{ cat pipe; echo closed; : >end; } &
-		await 1; mosixctl checkpoint -q $job saved; mosixctl migrate -q $job n2; : >1.done
-		await 2; mosixctl migrate -q $job n1; : >2.done; : >3.done; wait
+		    print(is_real, os.get_blocking(1), fcntl.fcntl(1, fcntl.F_GETPIPE_SZ), flush=True); mark(step); await_file(step + ".done")' >pipe & job=$!
+		{ cat pipe; echo closed; } &
+		await 1; mosixctl checkpoint -q $job saved; mosixctl migrate -q $job n2; : >1.done; : >2.done; wait
+		mosix-run -n n1 sh -c 'exec >&-; await end' >pipe & cat pipe; echo closed at home; : >end; wait
 	SH
 }
-try "a job has the named pipe itself whenever it is at home, and can close it" named_at_home
+try "a job that starts at home has the named pipe itself, and can leave or close it" named_at_home
 
 # ------------------------------------------------------------------ order
 

@@ -178,6 +178,16 @@ split_part() {
 }
 try "a subshell that is split off finds what it has written" split_part
 
+split_errors() { # REDIRECTION
+	gives 'a b c' <<-SH
+		program busy <<<'until [ \$(where) = away ]; do for ((i = 0; i < 50000; i++)); do :; done; done'
+		spread 'echo a >&2; (. busy; echo b >&2); echo c >&2' $1; xargs <out
+	SH
+}
+try "a subshell with the root's standard error is split off" split_errors '2>out'
+try "... also if it appends" split_errors '2>>out'
+try "... or if a running process shares both outputs" split_errors '>out 2>&1 & wait $!'
+
 split_appends() {
 	gives 'a b c' <<-'SH'
 		spread '( until [ $(where) = away ]; do for ((i = 0; i < 50000; i++)); do :; done; done

@@ -174,6 +174,20 @@ for node in n1 n2; do
 	try "it ends if that process kills the stopped job on $node" ended_inside $node KILL 137
 done
 
+# The child acts like cpulimit, and its sibling stays stopped.
+throttled() {
+	assert_eq "$(lab sh -u alice n1 timeout -s KILL 60 mosix-run -n "$1" python3 -c 'import os, signal, time
+def state(pid): return open(f"/proc/{pid}/stat").read().rpartition(")")[2].split()[0]
+main, sibling = os.getpid(), os.fork() or signal.pause()
+os.kill(sibling, signal.SIGSTOP)
+if not (child := os.fork()):
+    for _ in range(40):
+        os.kill(main, signal.SIGSTOP); time.sleep(0.03); os.kill(main, signal.SIGCONT); time.sleep(0.0005)
+    os._exit(0)
+os.waitpid(child, 0); print(state(sibling)); os.kill(sibling, signal.SIGKILL)' </dev/null)" T
+}
+for node in n1 n2; do try "a job on $node ends although its child keeps stopping and continuing it" throttled $node; done
+
 # The deputy may learn of the stop after home has its acknowledgement, and stop only after the SIGCONT.
 # shellcheck disable=SC2016
 quick_turns() {

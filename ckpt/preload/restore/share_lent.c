@@ -48,7 +48,7 @@ int fcntl64(int fd, int cmd, ...)
 	pretended.fd = -1;
 	if (is_check)
 		return pretended.flags;
-	if (cmd != F_SETFL || !briefed_lent_file(fd) || syscall(SYS_fcntl, fd, F_GETPIPE_SZ) >= 0)
+	if (cmd != F_SETFL || !briefed_lent_file(fd))
 		return (int)syscall(SYS_fcntl, fd, cmd, arg);
 	pretended.fd = fd;
 	pretended.flags = (int)arg;

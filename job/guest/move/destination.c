@@ -116,7 +116,7 @@ static int replace_pipes(struct guest *g, struct err *e)
 	for (size_t i = 0; r == 0 && i < destination.inherit_count; i++) {
 		/* The original of a split process is no deputy yet. */
 		if (!borrowed_graft(&g->copy))
-			all[i].is_lent_file = lent_pipes_replace_output(&all[i].fd);
+			all[i].is_lent_file = lent_pipes_replace_output(&all[i].fd, false);
 		if (!all[i].is_lent_file)
 			r = relayed_files_replace(g->relayed, &all[i].fd, e);
 	}
