@@ -364,6 +364,9 @@ file has these limits:
 The job does not move while it holds a POSIX lock on such a file. Nor does it move while it has opened _/dev/stdout_ and would
 write there before the file's end.
 
+The job gets a pipe in place of a stream socket, a second terminal or _/dev/zero_ on a standard descriptor. Its first end of file
+is final. If an error ends the job's input, *mosix-run* says so; it then fails too, unless the error came before the first byte.
+
 In a few cases the job gets a pipe in place of a file, and a seek then fails with "Illegal seek":
 
 - The file is its input, and is deleted or lies in _/dev/shm_ or _/run_.
@@ -377,7 +380,8 @@ Writes of up to 4096 bytes stay whole when several jobs share a pipe. If a signa
 program, and the reader takes no output for 2 seconds, the rest is dropped.
 
 A job that is not detached also inherits up to 249 descriptors above 2. Files and up to 32 pipes travel with
-it. Others, such as sockets, keep the job at home, and *mosix-run* says so.
+it. Others, such as sockets, keep the job at home, and *mosix-run* says so. So does a standard descriptor that is a device, a
+directory, a datagram socket, a locked input, or a file for both input and output.
 
 # PROCESSES
 
@@ -412,7 +416,7 @@ For a NUMA policy, write *mosix-run -L numactl* ...
 
 # TERMINAL AND JOB CONTROL
 
-The job has a terminal if you have one, so line editing, editors, shells, *fg* and *bg* work as usual. While
+The job has a terminal if one of its standard descriptors is yours, so line editing, editors, shells, *fg* and *bg* work as usual. While
 the job's node is unreachable, typed keys wait, but Ctrl-Z returns to the shell at once.
 
 Keys that the job has not read go back to the shell only if _dev.tty.legacy_tiocsti_ is 1.

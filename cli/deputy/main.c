@@ -31,7 +31,7 @@ struct program {
 	const char *path;
 	char **exe_argv; /* for @exe */
 	char **argv;     /* for @path; NULL if they are not known */
-	bool is_script, is_worker, closed_input;
+	bool is_script, is_worker;
 	uint32_t rivals;
 };
 
@@ -71,7 +71,6 @@ static bool take_call(char **argv, struct program *ret)
 				.argv = argv,
 				.is_script = is_script,
 				.is_worker = number_after(call, "", 10),
-				.closed_input = fd == STDIN_FILENO,
 				.rivals = (uint32_t)rivals};
 	restore_environment(environ + 2);
 	fd_set_cloexec(ret->exe, true);
@@ -143,8 +142,7 @@ static void report(struct deputy_report r)
 
 static struct run_automatic describe(const struct program *p)
 {
-	struct run_automatic a = {
-		.rivals = p->rivals, .closed_input = p->closed_input, .is_worker = p->is_worker};
+	struct run_automatic a = {.rivals = p->rivals, .is_worker = p->is_worker};
 
 	(void)syscall(SYS_rt_sigprocmask, SIG_BLOCK, NULL, &a.blocked_signals,
 		      sizeof(a.blocked_signals));
@@ -247,8 +245,8 @@ int main(int argc, char **argv)
 	}
 	deputy_set_title(p.path);
 	/* After a failed execve(), the watcher takes the next program for a script. */
-	if (!p.argv || p.is_script == is_at_path(&p) || (p.closed_input && !fill_input(&p)) ||
-	    is_tied(&p) || !run_as_child(&p, &end))
+	if (!p.argv || p.is_script == is_at_path(&p) ||
+	    (p.exe == STDIN_FILENO && !fill_input(&p)) || is_tied(&p) || !run_as_child(&p, &end))
 		return run_here(&p);
 	return deputy_end(&end);
 }

@@ -391,7 +391,7 @@ static int check_job(const struct job *j, const struct node *target, const struc
 		return err_set(
 			e, -EPERM,
 			"Job %s stays at home, because it has inherited descriptor %d, which "
-			"cannot travel (see mosix-run --close-fds)",
+			"cannot travel (see DESCRIPTORS in mosix-run(1))",
 			id.s, descriptor_spec_first_real(j->spec));
 	if (j->spec->private_mount && target->number != j->d->config.self)
 		return err_set(e, -EPERM, "Job %s was bound to its home at its start: %s", id.s,

@@ -31,7 +31,7 @@ static bool has_valid_path(const Mosix__Descriptor *d)
 {
 	const uint32_t access = d->flags & O_ACCMODE;
 	const bool fits = access == (link_is_input(d->source) ? O_RDONLY : O_WRONLY) ||
-			  (access == O_RDWR && d->source == LINK_OUT);
+			  (access == O_RDWR && d->source <= LINK_OUT);
 
 	return is_stream(d) && d->path.len && d->path.len < PATH_MAX && d->path.data[0] == '/' &&
 	       !memchr(d->path.data, '\0', d->path.len) && fits;
@@ -61,6 +61,10 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 		return is_carried(d) && d->carried_mode && s->automatic && s->carries &&
 		       (d->number > 2 || (d->number < s->n_stdio &&
 					  s->stdio[d->number] == MOSIX__STDIO_KIND__STDIO_NULL));
+	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL)
+		return s->home_only;
+	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_NULL)
+		return true;
 	if (d->number < 3)
 		return !(d->has_path && d->number == LINK_OUT && s->err_to_out && !s->spread) &&
 		       !(d->number == LINK_ERR && (d->has_path || s->err_to_out)) && is_stream(d) &&
@@ -72,11 +76,7 @@ static bool is_valid(const Mosix__JobSpec *s, size_t index, uint32_t *next_strea
 	}
 	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_COPY)
 		return d->source < 3 || is_listed(s, index, d->source);
-	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_REAL)
-		return s->home_only;
-	if (d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_TOKENS)
-		return s->automatic;
-	return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_NULL;
+	return d->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_TOKENS && s->automatic;
 }
 
 int descriptor_spec_check(const Mosix__JobSpec *s, struct err *e)

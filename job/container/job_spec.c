@@ -176,7 +176,6 @@ static int fill_init(const Mosix__JobSpec *spec, struct init_spec *s)
 	s->adopts = spec->split;
 	s->blocked_signals = spec->blocked_signals;
 	s->follows_group = spec->follows_group;
-	s->closed_input = spec->closed_input;
 	s->program_inode = spec->program_inode;
 	for (size_t i = 0; i < spec->n_scripts && i < SCRIPTS_MAX && spec->scripts[i]->path; i++)
 		s->scripts[s->script_count++] =

@@ -118,7 +118,7 @@ static int find_source(const struct init_descriptor *d)
 	const int fd = (int)d->source;
 
 	if (d->kind == INIT_NULL)
-		return open("/dev/null", O_RDWR | O_CLOEXEC);
+		return open("/dev/null", (int)(d->flags & O_ACCMODE) | O_CLOEXEC);
 	if (d->kind == INIT_TOKENS)
 		return open_tokens(d);
 	if (d->kind == INIT_REAL)
@@ -143,13 +143,15 @@ static bool make_way(int *fd, int wanted)
 static bool install(const struct init_descriptor *d, int *sources, size_t index, size_t count)
 {
 	const int number = (int)d->number;
+	const bool is_closed = d->kind == INIT_NULL && d->flags & O_CLOEXEC;
 	bool ok = make_way(&init_error_fd, number) && make_way(&output_pipe, number);
 
 	if (d->kind == INIT_COPY)
 		sources[index] = (int)d->source;
 	for (size_t i = index + 1; ok && i < count; i++)
 		ok = make_way(&sources[i], number);
-	if (!ok || dup2(sources[index], number) < 0 || fcntl(number, F_SETFD, 0) < 0)
+	if (!ok || dup2(sources[index], number) < 0 ||
+	    fcntl(number, F_SETFD, is_closed ? FD_CLOEXEC : 0) < 0)
 		return false;
 	if (d->kind != INIT_COPY && sources[index] != number)
 		close(sources[index]);

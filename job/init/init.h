@@ -144,7 +144,7 @@ struct init_spec {
 	uint32_t pid, parent_pid; /* 0: any, and no placeholder for the parent */
 	bool wait_all;            /* the job ends with its last process */
 	/* These five are as in JobSpec. */
-	bool automatic, follows_group, closed_input;
+	bool automatic, follows_group;
 	uint64_t blocked_signals, program_inode;
 	bool adopts; /* start no program: a restore will add it (ckpt/preload/graft.h) */
 	struct init_descriptor *descriptors;

@@ -11,7 +11,6 @@
 #define SPEC_VERSION_STAYS 3u
 #define SPEC_VERSION_INHERITS 4u
 #define SPEC_VERSION_AUTOMATIC 5u
-#define SPEC_VERSION_CLOSED_INPUT 6u
 #define SPEC_HAS_SCRIPTS 0x100u /* added to any version */
 #define SPEC_HAS_CLOCKS 0x200u  /* likewise */
 #define SPEC_HAS_CWD_INODE 0x400u
@@ -67,7 +66,7 @@ static void pack_scripts(struct packer *p, const struct init_spec *s)
 static uint32_t lowest_version(const struct init_spec *s)
 {
 	if (s->automatic)
-		return s->closed_input ? SPEC_VERSION_CLOSED_INPUT : SPEC_VERSION_AUTOMATIC;
+		return SPEC_VERSION_AUTOMATIC;
 	if (s->pid || s->wait_all || s->descriptor_count || s->tether_size)
 		return SPEC_VERSION_INHERITS;
 	return s->never_moves ? SPEC_VERSION_STAYS : SPEC_VERSION;
@@ -104,8 +103,6 @@ void init_spec_pack(struct packer *p, const struct init_spec *s)
 		pack_u64(p, s->blocked_signals);
 		pack_u64(p, s->program_inode);
 	}
-	if (version >= SPEC_VERSION_CLOSED_INPUT)
-		pack_u8(p, s->closed_input);
 	if (s->script_count)
 		pack_scripts(p, s);
 	if (s->has_clock_offsets) {
@@ -208,7 +205,7 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 {
 	const uint32_t head = unpack_u32(u), version = head & ~SPEC_ADDITIONS;
 
-	if (version < SPEC_VERSION || version > SPEC_VERSION_CLOSED_INPUT)
+	if (version < SPEC_VERSION || version > SPEC_VERSION_AUTOMATIC)
 		return -EPROTO;
 	s->uid = unpack_u32(u);
 	s->gid = unpack_u32(u);
@@ -234,7 +231,6 @@ static int unpack_all(struct unpacker *u, struct init_spec *s)
 		s->blocked_signals = unpack_u64(u);
 		s->program_inode = unpack_u64(u);
 	}
-	s->closed_input = version >= SPEC_VERSION_CLOSED_INPUT && unpack_bool(u);
 	if (head & SPEC_HAS_SCRIPTS)
 		unpack_scripts(u, s);
 	s->has_clock_offsets = head & SPEC_HAS_CLOCKS;

@@ -262,8 +262,6 @@ static void install_tether(const struct init_spec *s)
 	for (size_t i = 0; i < s->limit_count; i++)
 		if (s->limits[i].resource == RLIMIT_NOFILE)
 			set_limit(&s->limits[i]);
-	if (s->closed_input)
-		close(STDIN_FILENO);
 	(void)syscall(SYS_rt_sigprocmask, SIG_SETMASK, &s->blocked_signals, NULL,
 		      sizeof(s->blocked_signals));
 	environ = (char **)s->envp;

@@ -410,3 +410,31 @@ keys_are_lost() {
 	assert_eq "$(script <<<'python3 ~/type_ahead.py setsid -w mosix-run -n n2')" "shell: ee, lost."
 }
 try "mosix-run says so if the kernel does not take them back" keys_are_lost
+
+real_standard() {
+	assert_eq "$(script <<-'SH' | xargs
+		printf 'aaa\nbbb\nccc\n' >f; mosix-run sh -c 'read x; echo YYY' <>f >&0; cat f
+		mosix-run sha1sum <. 2>/dev/null || echo directory $?
+		mosix-run cat 0>>f 2>/dev/null || echo direction $?
+		mosix-run sh -c 'echo x >&2 || echo full' 2>/dev/full
+		(flock 0; mosix-run flock -n 0 && echo own lock) <f
+		python3 -c 'import socket, subprocess
+		a, b = socket.socketpair(type=socket.SOCK_DGRAM); a.send(b"one"); a.send(b"two")
+		subprocess.run("mosix-run dd bs=9 count=1 status=none".split(), stdin=b); print("", b.recv(9).decode())'
+		mosix-run -n n2 true <. 2>&1 | grep -o 'is a directory'
+	SH
+	)" "aaa YYY ccc directory 1 direction 1 full own lock one two is a directory"
+}
+try "a standard descriptor that no pipe can replace keeps the job at home" real_standard
+
+reset_input() {
+	assert_match "$(script <<-'SH'
+		python3 -c 'import socket, struct, subprocess
+		server = socket.create_server(("127.0.0.1", 0)); client = socket.create_connection(server.getsockname())
+		job = subprocess.Popen("mosix-run -n n2 cat".split(), stdin=client, stdout=subprocess.PIPE)
+		peer = server.accept()[0]; peer.send(b"part\n"); job.stdout.readline()
+		peer.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0)); peer.close(); print(job.wait())'
+	SH
+	)" $'Connection reset by peer\n125$'
+}
+try "an error that ends a job's input is no success" reset_input

@@ -29,7 +29,6 @@ struct job_nodes {
 
 struct run_automatic {
 	uint64_t blocked_signals, program_inode; /* as in JobSpec */
-	bool closed_input;                       /* likewise */
 	uint32_t rivals;                         /* as in JobStart */
 	const Mosix__JobSpec *split;             /* if the job runs already, after a split */
 	int *carried; /* the descriptors that its guest may then ask for */

@@ -33,13 +33,18 @@ int descriptors_find(struct user_descriptors *ud, const struct run_opts *o,
 		return user_descriptors_like(ud, o->restore_head->fields->spec, e);
 	r = user_descriptors_find(ud, io, rules, e);
 	if (o->automatic)
-		return r < 0 || !ud->first_real
-			       ? r
-			       : err_set(e, -ENOTSUP, "descriptor %d cannot travel",
-					 ud->first_real);
-	if (r == 0 && ud->first_real && !may_stay_at_home(o, nodes)) {
+		return r < 0 || !ud->has_real ? r
+					      : err_set(e, -ENOTSUP, "descriptor %d cannot travel",
+							ud->first_real);
+	if (r == 0 && ud->has_real && !may_stay_at_home(o, nodes)) {
 		rules.may_stay = false;
 		r = user_descriptors_find(ud, io, rules, e);
+		if (r == 0 && ud->has_real)
+			return err_set(e, -ENOTSUP,
+				       "descriptor %d can neither leave this node nor be saved, "
+				       "because it is a directory, has the wrong direction, or is "
+				       "both input and output; redirect it",
+				       ud->first_real);
 	}
 	/* On another node, the job could not map a file that we still have open for writing. */
 	if ((fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) == O_RDWR)
@@ -111,9 +116,9 @@ void descriptors_serve(struct user_descriptors *ud, const struct run_opts *o,
 	add_streams(ud, inputs, outputs);
 	outputs_begin(outputs);
 	user_descriptors_let_go(ud);
-	if (ud->first_real && !o->home && !o->spread && (o->verbose || isatty(STDERR_FILENO)))
+	if (ud->has_real && !o->home && !o->spread && (o->verbose || isatty(STDERR_FILENO)))
 		voice_say(voice,
-			  "the job stays on this node, because descriptor %d cannot travel; with "
-			  "--close-fds it can move",
-			  ud->first_real);
+			  "the job stays on this node, because descriptor %d cannot travel%s",
+			  ud->first_real,
+			  ud->first_real > STDERR_FILENO ? "; with --close-fds it can move" : "");
 }

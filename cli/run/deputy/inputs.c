@@ -28,6 +28,7 @@ struct input {
 	struct input_peek *peek; /* NULL: reading it consumes it, unless @is_reopened */
 	uint64_t read;
 	bool ended;
+	int error;      /* that has ended it; the job sees an end of file */
 	bool is_unused; /* see Descriptor.unused */
 	bool on_demand;
 	uint64_t demanded; /* up to there the job has real bytes, and then copies */
@@ -245,7 +246,8 @@ int inputs_read(struct inputs *all, unsigned int stream)
 		in->wanted = 0;
 		return endpoint_put(all->ep, stream, buf, (size_t)n);
 	}
-	/* Treat an error as end of file: the link cannot report it to the job. */
+	/* A terminal gives EIO after a hang-up. */
+	in->error = n == -EIO && in->from->is_terminal ? 0 : (int)n;
 	endpoint_put_eof(all->ep, stream);
 	end_input(all, stream);
 	return 0;
@@ -280,6 +282,10 @@ uint8_t *inputs_pack_first(struct inputs *all, const struct user_descriptors *ud
 {
 	struct packer p = {0};
 
+	/* The job then gets standard input itself. */
+	if (ud->has_real && ud->first_real == STDIN_FILENO)
+		all->by_stream[LINK_IN] =
+			(struct input){.peek = input_peek_free(all->by_stream[LINK_IN].peek)};
 	for (size_t i = 0; i < ud->count; i++)
 		if (ud->list[i]->kind == MOSIX__DESCRIPTOR_KIND__DESCRIPTOR_STREAM &&
 		    link_is_input(ud->list[i]->source) && !ud->list[i]->has_path)
@@ -408,11 +414,23 @@ static void check_demanded(struct inputs *all, const struct input *in, uint64_t 
 		  all->opts->automatic ? "; do not use --spread for this command" : "");
 }
 
+/* We read ahead, so an error matters only to a job that has come as far. */
+static void check_error(struct inputs *all, unsigned int stream)
+{
+	const struct input *in = &all->by_stream[stream];
+
+	if (!in->error || endpoint_taken(all->ep, stream) < in->read)
+		return;
+	all->has_failed |= in->read > 0;
+	voice_say(all->voice, "cannot read the job's input: %s", strerror(-in->error));
+}
+
 void inputs_give_back(struct inputs *all, bool has_exited, bool is_heir)
 {
 	for (unsigned int s = 0; s < endpoint_stream_end(all->ep); s++) {
 		struct input *in = &all->by_stream[s];
 
+		check_error(all, s);
 		if (in->demanded || in->on_demand)
 			check_demanded(all, in, endpoint_taken(all->ep, s), has_exited);
 		else if (in->is_reopened && !is_heir)

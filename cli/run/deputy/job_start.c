@@ -279,7 +279,7 @@ static void set_family(struct parts *p, const struct run_opts *o, const struct u
 {
 	p->start.descriptors = (Mosix__Descriptor **)ud->list;
 	p->start.n_descriptors = ud->count;
-	p->spec.home_only |= ud->first_real != 0;
+	p->spec.home_only |= ud->has_real;
 	p->spec.has_wait_all = p->spec.wait_all = o->wait_all;
 	p->spec.has_spread = p->spec.spread = o->spread;
 	p->spec.send = o->send;
@@ -335,7 +335,6 @@ static void set_automatic(struct parts *p, const struct run_automatic *a)
 	p->spec.follows_group = getpgrp() != getpid();
 	p->spec.blocked_signals = a->blocked_signals;
 	p->spec.program_inode = a->program_inode;
-	p->spec.has_closed_input = p->spec.closed_input = a->closed_input;
 	p->start.rivals = a->rivals;
 }
 
@@ -350,13 +349,13 @@ static int start_request_error(int r, struct err *e)
 int job_start_send(struct chan *c, const struct run_opts *o, const struct job_nodes *allowed,
 		   const struct user_io *io, const struct user_descriptors *ud, struct err *e)
 {
-	_cleanup_fd_ int bundle = ud->first_real ? user_descriptors_bundle(ud) : -1;
+	_cleanup_fd_ int bundle = ud->has_real ? user_descriptors_bundle(ud) : -1;
 	_cleanup_free_ ProtobufCBinaryData *argv = NULL;
 	_cleanup_free_ ProtobufCBinaryData *envp = NULL;
 	struct parts p = {0};
 	int r;
 
-	if (ud->first_real && bundle < 0)
+	if (ud->has_real && bundle < 0)
 		return err_sys(e, bundle, "cannot pass descriptor %d to the job", ud->first_real);
 	mosix__job_start__init(&p.start);
 	mosix__job_spec__init(&p.spec);

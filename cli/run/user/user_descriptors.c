@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
+#include <linux/major.h>
 
 #include "cli/run/user/carried_fds.h"
 #include "cli/run/user/open_file.h"
@@ -139,7 +141,9 @@ static bool can_travel(const struct search *s, const struct inherited *in, char 
 		return s->rules.has_queues || !has_other_end(s, in);
 	if (!S_ISREG(in->st.st_mode) || open_file_is_locked(in->fd))
 		return false;
-	if (!is_input(in) && !(in->flags & O_APPEND) && open_file_sharers(in->fd) != SHARERS_NONE)
+	/* Even a file that appends has a lock, which the job may take for its sharers. */
+	if (!is_input(in) && !(in->flags & O_APPEND && s->rules.automatic) &&
+	    open_file_sharers(in->fd) != SHARERS_NONE)
 		return true;
 	*ret_path = open_file_path(in->fd);
 	return *ret_path || !s->rules.may_stay;
@@ -161,13 +165,21 @@ static bool is_jobserver(const struct inherited *in)
 	return false;
 }
 
-static bool add_tokens(struct user_descriptors *ud, const struct inherited *in)
+/* Adds one that the job opens anew with these @flags. */
+static bool add_new(struct user_descriptors *ud, int fd, Mosix__DescriptorKind kind, int flags)
 {
-	Mosix__Descriptor *d = add(ud, in->fd, KIND(TOKENS), 0);
+	Mosix__Descriptor *d = add(ud, fd, kind, 0);
 
 	if (d)
-		d->flags = (uint32_t)in->flags;
+		d->flags = (uint32_t)flags;
 	return d;
+}
+
+static bool add_real(struct user_descriptors *ud, int fd)
+{
+	ud->first_real = ud->has_real ? ud->first_real : fd;
+	ud->has_real = true;
+	return add(ud, fd, KIND(REAL), 0);
 }
 
 static bool is_carried(const struct search *s, int fd)
@@ -207,9 +219,9 @@ static bool classify(struct search *s, const struct inherited *in)
 	if (original >= 0)
 		return add(ud, in->fd, KIND(COPY), (unsigned int)original);
 	if (user_io_is_null(&in->st))
-		return add(ud, in->fd, KIND(NULL), 0);
+		return add_new(ud, in->fd, KIND(NULL), in->flags & O_ACCMODE);
 	if (s->rules.automatic && !s->rules.has_queues && is_jobserver(in) && has_other_end(s, in))
-		return add_tokens(ud, in);
+		return add_new(ud, in->fd, KIND(TOKENS), in->flags);
 	if (can_travel(s, in, &path)) {
 		s->next_pair += 2;
 		return add_stream(ud, in, s->next_pair - (is_input(in) ? 2 : 1), path);
@@ -218,8 +230,7 @@ static bool classify(struct search *s, const struct inherited *in)
 		lose(ud, in->fd);
 		return true;
 	}
-	ud->first_real = ud->first_real ? ud->first_real : in->fd;
-	return add(ud, in->fd, KIND(REAL), 0);
+	return add_real(ud, in->fd);
 }
 
 static bool look_at(int fd, struct inherited *ret)
@@ -258,7 +269,7 @@ static bool add_standard_input(struct search *s)
 
 	if (s->io->std[0].is_pipe && look_at(0, &in))
 		return add_stream(s->found, &in, LINK_IN, NULL);
-	if (!s->io->std[0].seekable || !look_at(0, &in) || !is_input(&in))
+	if (!s->io->std[0].seekable || !look_at(0, &in))
 		return true;
 	path = open_file_path(0);
 	return !path || add_stream(s->found, &in, LINK_IN, path);
@@ -298,12 +309,58 @@ static bool add_copied_file(struct search *s, int fd)
 	return true;
 }
 
+static bool has_wrong_direction(const struct inherited *in)
+{
+	return in->flags & O_PATH ||
+	       (in->flags & O_ACCMODE) == (in->fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+}
+
+/* True if a stream in place of this standard descriptor would give the job wrong data. */
+static bool would_mislead(const struct inherited *in)
+{
+	const bool is_input_too = in->fd == STDIN_FILENO
+					  ? open_file_is_same(in->fd, STDOUT_FILENO) ||
+						    open_file_is_same(in->fd, STDERR_FILENO)
+					  : open_file_is_same(in->fd, STDIN_FILENO);
+
+	return has_wrong_direction(in) || S_ISDIR(in->st.st_mode) ||
+	       (S_ISREG(in->st.st_mode) && is_input_too);
+}
+
+/* True if it would lack the messages of a socket, a lock, or what a device can do. */
+static bool would_differ(const struct inherited *in)
+{
+	if (S_ISSOCK(in->st.st_mode))
+		return socket_get_int(in->fd, SOL_SOCKET, SO_TYPE) != SOCK_STREAM;
+	if (S_ISREG(in->st.st_mode))
+		return in->fd == STDIN_FILENO && open_file_is_locked(in->fd);
+	if (S_ISCHR(in->st.st_mode))
+		return !isatty(in->fd) &&
+		       (in->fd != STDIN_FILENO || major(in->st.st_rdev) != MEM_MAJOR);
+	return !S_ISFIFO(in->st.st_mode);
+}
+
+/* user_io_init() has marked a closed one, which mosix-init then closes too. */
+static bool add_standard_null(struct user_descriptors *ud, const struct inherited *in)
+{
+	if (fcntl(in->fd, F_GETFD) & FD_CLOEXEC)
+		return add_new(ud, in->fd, KIND(NULL), O_CLOEXEC);
+	return !has_wrong_direction(in) || add_new(ud, in->fd, KIND(NULL), in->flags & O_ACCMODE);
+}
+
 static bool add_standard(struct search *s, int fd)
 {
 	struct inherited in;
 
+	if (!look_at(fd, &in))
+		return false;
 	if (is_carried(s, fd))
-		return look_at(fd, &in) && add_carried(s, &in);
+		return add_carried(s, &in);
+	if (s->io->kind[fd] == MOSIX__STDIO_KIND__STDIO_NULL)
+		return add_standard_null(s->found, &in);
+	if (s->io->kind[fd] == MOSIX__STDIO_KIND__STDIO_PIPE && !s->rules.automatic &&
+	    (would_mislead(&in) || (s->rules.may_stay && would_differ(&in))))
+		return add_real(s->found, fd);
 	if (fd == STDIN_FILENO)
 		return !s->rules.reopen_input || add_standard_input(s);
 	if (fd == STDOUT_FILENO && s->rules.reopen_output && !add_standard_output(s))
@@ -441,6 +498,8 @@ bool user_descriptors_is_carried(const Mosix__Descriptor *d)
 void user_descriptors_let_go(const struct user_descriptors *ud)
 {
 	for (size_t i = 0; i < ud->count; i++)
-		if (ud->list[i]->kind != KIND(STREAM) && !user_descriptors_is_carried(ud->list[i]))
+		if (ud->list[i]->kind != KIND(STREAM) &&
+		    !user_descriptors_is_carried(ud->list[i]) &&
+		    ud->list[i]->number != STDOUT_FILENO && ud->list[i]->number != STDERR_FILENO)
 			ufd_release((int)ud->list[i]->number);
 }

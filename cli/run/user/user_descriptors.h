@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The descriptors above 2 that the user gave the job, and files on its standard input and output.
- * Each reaches the job in a way that keeps its meaning:
+ * The descriptors above 2 that the user gave the job, and the standard ones for which a pipe will
+ * not do. Each reaches the job in a way that keeps its meaning:
  *
  *	/dev/null; a duplicate of a lower descriptor; the terminal    made anew
  *	one end of a pipe                                             a stream of the job link
- *	a file for reading; for appending; for a single writer        opened again, by its path
- *	a file in which others write at the same offset               a stream, to keep the order
+ *	a file for reading, or for a single writer                    opened again, by its path
+ *	a file that others have open for writing too                  a stream, to keep the order
  *	anything else                                                 real: the job stays at home
  */
 #ifndef MOSIX_CLI_RUN_USER_USER_DESCRIPTORS_H
@@ -24,8 +24,9 @@ struct user_descriptors {
 	Mosix__Descriptor *list[INIT_DESCRIPTORS_MAX]; /* in rising order */
 	size_t count;
 	struct output_file *output; /* NULL unless the job opens standard output again */
-	int first_real;             /* 0: none */
-	char lost[64];              /* the numbers of those that cannot be carried, as "3, 9" */
+	bool has_real;
+	int first_real;
+	char lost[64]; /* the numbers of those that cannot be carried, as "3, 9" */
 };
 
 struct descriptor_rules {

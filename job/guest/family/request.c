@@ -30,7 +30,7 @@ static void make_child(Mosix__JobSpec *s)
 	s->parent = s->parent ? s->parent : s->job;
 	s->spread = s->home_only = s->detach = s->wait_all = s->user_placed = false;
 	s->has_output = s->has_program = s->has_time_limit = false;
-	s->has_blocked_signals = s->has_program_inode = s->has_closed_input = false;
+	s->has_blocked_signals = s->has_program_inode = false;
 	s->n_envp = s->n_earlier_jobs = 0;
 	s->pids = NULL;
 	s->queue = NULL;

@@ -201,7 +201,7 @@ static void test_spec_init(void **state)
 
 static void test_automatic(void **state)
 {
-	for (int bits = 0; bits < 16; bits++) {
+	for (int bits = 0; bits < 8; bits++) {
 		struct packer p = {0};
 		struct init_spec a, b;
 
@@ -210,16 +210,14 @@ static void test_automatic(void **state)
 		a.automatic = bits & 1;
 		a.follows_group = bits & 2;
 		a.adopts = bits & 4;
-		a.closed_input = bits & 8;
 		a.blocked_signals = UINT64_C(1) << 63;
 		a.program_inode = UINT64_C(1) << 40;
 		a.cwd_inode = bits & 2;
 		init_spec_pack(&p, &a);
-		assert_int_equal(p.data[0], a.automatic ? 5 + a.closed_input : 4);
+		assert_int_equal(p.data[0], a.automatic ? 5 : 4);
 		assert_int_equal(init_spec_unpack(&b, p.data, p.len), 0);
 		assert_true(b.automatic == a.automatic && b.pid == a.pid);
 		assert_int_equal(b.follows_group, a.automatic && a.follows_group);
-		assert_int_equal(b.closed_input, a.automatic && a.closed_input);
 		assert_int_equal(b.adopts, a.automatic && a.adopts);
 		assert_int_equal(b.blocked_signals, a.automatic ? a.blocked_signals : 0);
 		assert_int_equal(b.program_inode, a.automatic ? a.program_inode : 0);
