@@ -14,6 +14,7 @@
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/system/mountinfo.h"
 
 #define HOLDINGS_MAX (1u << 22)    /* no look at more would end within its time limit */
 #define KEPT_BYTES_MAX (32u << 20) /* of names and attributes; further ones are read each time */
@@ -450,6 +451,15 @@ const struct lent_file *holding_find_lent(const struct holding *h, const struct 
 	if (h->kind != HOLDS_DESCRIPTOR)
 		return nullptr;
 	return lent_file_find(hidden.lent, hidden.lent_count, st, h->pid, h->number);
+}
+
+bool holding_is_on_foreign_mount(struct holding *h)
+{
+	_cleanup_(mount_table_done) struct mount_table mounts = {};
+	struct statx st;
+
+	return holding_stat(h, &st) && mount_table_read(&mounts, h->pid) == 0 &&
+	       !mount_table_by_id(&mounts, st.stx_mnt_id);
 }
 
 /* The mode of the link shows how the file is open. */

@@ -124,6 +124,8 @@ bool holding_is(struct holding *h, const char *prefix);
 bool holding_is_same_file(const struct holding *h, pid_t pid, int number);
 /* Returns the lent file that this descriptor is if it has the attributes @st; or NULL. */
 const struct lent_file *holding_find_lent(const struct holding *h, const struct statx *st);
+/* True if its process has no path to the file, as for a lent one. */
+bool holding_is_on_foreign_mount(struct holding *h);
 /* Returns R_OK and W_OK as the file was opened; 0 for O_PATH, or if it has been closed. */
 int holding_access(struct holding *h);
 /* Get the basic attributes and the mount: from the kernel's cache, or as stat() does. */

@@ -204,7 +204,8 @@ static enum carried_mode judge_file(struct search *s, struct holding *h, const s
 	    strstr(info, " POSIX ") || strstr(info, " LEASE ") ||
 	    (is_split && is_left_to_plan(h, st, info)))
 		return STAYS_IN_JOB;
-	if (S_ISREG(st->stx_mode) && st->stx_nlink && flags & O_APPEND && !is_locked)
+	if (S_ISREG(st->stx_mode) && st->stx_nlink && flags & O_APPEND && !is_locked &&
+	    !holding_is_on_foreign_mount(h))
 		return STAYS_IN_JOB;
 	return (is_split && is_locked) || is_shared(s, h) ? CARRIED_KEPT : STAYS_IN_JOB;
 }

@@ -100,7 +100,7 @@ static bool is_stream(const struct tied_fd *fd, const struct holders *h)
 		return is_file(fd, h);
 	if (is_input(fd))
 		return h->others;
-	return fd->number == STDERR_FILENO || (h->others && !(fd->flags & O_APPEND));
+	return fd->number == STDERR_FILENO || (h->others && !fd->appends_alone);
 }
 
 /* True if it would move as in any job, but not if another process had it too. */

@@ -63,6 +63,8 @@ static bool read_descriptors(struct job_process *p, dev_t terminal, struct ties 
 		fd.flags = (int)number_after(info, "\nflags:", 8);
 		fd.inode = st.stx_ino;
 		find_kind(h, &st, terminal, &fd);
+		fd.appends_alone = fd.kind == TIED_FILE && fd.flags & O_APPEND &&
+				   !holding_is_on_foreign_mount(h);
 		for (int other = STDOUT_FILENO; fd.kind == TIED_DELETED && other <= STDERR_FILENO;
 		     other++)
 			fd.is_standard_output |= holding_is_same_file(h, h->pid, other);

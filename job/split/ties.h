@@ -27,6 +27,7 @@ struct tied_fd {
 		TIED_OBJECT, /* of the kernel, such as an eventfd */
 	} kind;
 	bool is_standard_output; /* it is the same open file as descriptor 1 or 2 */
+	bool appends_alone;      /* it has O_APPEND, and can be opened anew */
 	bool is_watched;         /* by epoll */
 	uint64_t name;           /* ties_name() */
 	uint64_t inode;

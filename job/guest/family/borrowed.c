@@ -14,6 +14,7 @@
 
 #include "ckpt/preload/environment.h"
 #include "ckpt/process/family_helpers.h"
+#include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/number.h"
@@ -213,6 +214,31 @@ bool borrowed_has_signal(const struct job_copy *c)
 	for (size_t i = 0; i < t.count && !found; i++)
 		found = tasks_each_thread_of(t.pids[i], has_signal, NULL);
 	return found;
+}
+
+size_t borrowed_list_lent(const struct job_copy *c, const struct lent_file **ret)
+{
+	static struct lent_file files[LENT_MAX];
+	const Mosix__JobSpec *spec = c->spec;
+	const pid_t pid = spec->split->pid;
+	_cleanup_snapshot_ struct snapshot *s = snapshot_take_of(&pid, 1);
+	size_t count = 0;
+
+	for (struct holding *h = nullptr;
+	     count < LENT_MAX && snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
+		const unsigned int stream = descriptor_spec_stream_of(spec, (uint32_t)h->number);
+		struct statx st;
+
+		if (!descriptor_spec_stream(spec, stream).kind.is_relayed ||
+		    !holding_stat(h, &st) || !holding_is_on_foreign_mount(h))
+			continue;
+		files[count] = lent_file_from(&st);
+		files[count].pipe = FIRST_PIPE + stream;
+		files[count].deputy = pid;
+		files[count++].number = h->number;
+	}
+	*ret = files;
+	return count;
 }
 
 static void replace(Worker__Graft *g, const Mosix__JobSpec *spec, uint32_t fd)

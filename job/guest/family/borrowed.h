@@ -10,6 +10,7 @@
 
 #include "ckpt/worker.pb-c.h"
 #include "common/err.h"
+#include "common/files/lent_file.h"
 #include "job/container/stdio_ends.h"
 #include "job/guest/job_copy.h"
 #include "job/guest/streams.h"
@@ -35,5 +36,8 @@ bool borrowed_is_same_process(pid_t pid, uint64_t start);
 /* Creates INIT_SPLIT_DIR for process @pid in the container of @c. Returns 0 or -errno. */
 int borrowed_make_dir(const struct job_copy *c, uint32_t pid, struct err *e);
 void borrowed_remove_dir(const struct job_copy *c, uint32_t pid);
+/* Lists the files that the process has been lent as a part of its parent job. Returns their count.
+ */
+size_t borrowed_list_lent(const struct job_copy *c, const struct lent_file **ret);
 
 #endif

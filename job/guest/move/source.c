@@ -884,7 +884,8 @@ static void start_dump(struct guest *g, const struct guest_event *ev)
 	d.terminals = &source.terminals;
 	d.carried = source.found.carried.files;
 	d.carried_count = source.found.carried.count;
-	d.lent_count = lent_files_list(&d.lent);
+	d.lent_count = job_copy_is_borrowed(&g->copy) ? borrowed_list_lent(&g->copy, &d.lent)
+						      : lent_files_list(&d.lent);
 	source.has_begun_dump = true;
 	r = engine_dump(move_engine(), &d);
 	if (move_call_has_failed(r)) {
