@@ -104,8 +104,8 @@ Jobs can use a lock to take turns at one pipe, because a job's output arrives be
 calls *flock*(2) on that pipe itself comes home. Lines can still mix in these cases:
 
 - The job is away, and ends its lock by closing a file that only root may write.
-- The job is at home, and its output is a terminal, a socket, a named pipe, another user's pipe, or a file for
-  which it gets a pipe (see *mosix-run*(1)). A lock on such an output keeps nobody out.
+- The job is at home, and its output is a terminal, a socket, another user's pipe, or a file for
+  which it gets a pipe (see *mosix-run*(1)). So it is with a named pipe, if the job has moved or has *--spread*. A lock on such an output keeps nobody out.
 - Earlier output was still unread when the job came home, resumed or was restored.
 
 # MAPPINGS
