@@ -364,7 +364,7 @@ file has these limits:
 The job does not move while it holds a POSIX lock on such a file. Nor does it move while it has opened _/dev/stdout_ and would
 write there before the file's end.
 
-The job gets a pipe in place of a stream socket, a second terminal or _/dev/zero_ on a standard descriptor. Its first end of file
+A closed standard descriptor becomes _/dev/null_. The job gets a pipe in place of a stream socket, a second terminal or _/dev/zero_ on a standard descriptor. Its first end of file
 is final. If an error ends the job's input, *mosix-run* says so; it then fails too, unless the error came before the first byte.
 
 In a few cases the job gets a pipe in place of a file, and a seek then fails with "Illegal seek":
@@ -381,7 +381,8 @@ program, and the reader takes no output for 2 seconds, the rest is dropped.
 
 A job that is not detached also inherits up to 249 descriptors above 2. Files and up to 32 pipes travel with
 it. Others, such as sockets, keep the job at home, and *mosix-run* says so. So does a standard descriptor that is a device, a
-directory, a datagram socket, a locked input, or a file for both input and output.
+datagram socket or a locked input. A directory, a wrong direction, or one file for input and output also excludes other nodes and
+*--checkpoint-every*.
 
 # PROCESSES
 

@@ -78,12 +78,16 @@ static int clear_held(const char *cgroup, struct lent *lent)
 	const struct lent_file *named;
 	int left = 0;
 
-	for (struct holding *h = nullptr; (named = snapshot_next_lent(job, &h));)
-		for (unsigned int s = 0; s < LINK_STREAM_END; s++)
-			if (number_after(lent->keys[s], "[", 10) == named->pipe)
-				lent->keys[s][0] = '\0';
 	for (unsigned int s = 0; s < LINK_STREAM_END; s++)
 		left += lent->keys[s][0] != '\0';
+	for (struct holding *h = nullptr; left && (named = snapshot_next_lent(job, &h));) {
+		for (unsigned int s = 0; s < LINK_STREAM_END; s++) {
+			if (number_after(lent->keys[s], "[", 10) == named->pipe) {
+				lent->keys[s][0] = '\0';
+				left--;
+			}
+		}
+	}
 	for (struct holding *h = NULL; left && snapshot_next(job, HOLDS_DESCRIPTOR, &h);) {
 		const char *name = holding_name(h);
 

@@ -438,3 +438,17 @@ reset_input() {
 	)" $'Connection reset by peer\n125$'
 }
 try "an error that ends a job's input is no success" reset_input
+
+harmless_ends() {
+	assert_eq "$(script <<-'SH' | xargs
+		python3 -c 'import os, pty, socket, subprocess
+		a, b = socket.socketpair(); a.send(b"request\n")
+		job = subprocess.Popen(["mosix-run", "sh", "-c", "read x; echo reply; until [ -e go ]; do sleep 0.02; done"], stdin=b, stdout=b)
+		b.close(); a.recv(1); a.close(); open("go", "w"); print(job.wait(), flush=True)
+		near, far = pty.openpty(); os.close(near)
+		job = subprocess.Popen(["mosix-run", "-n", "n1", "sh", "-c", "cat; echo; exec sleep 99"], stdin=far, stdout=subprocess.PIPE)
+		job.stdout.readline(); print(subprocess.call(["mosixctl", "migrate", "-q", str(job.pid), "n2"])); job.kill(); job.wait()'
+	SH
+	)" "0 0"
+}
+try "a client that leaves early is no such error, and a terminal that has hung up ties no job" harmless_ends

@@ -142,7 +142,7 @@ output_lost() {
 	lab push n1 - /home/alice/lost.mk <<-'MK'
 		all: ; @(until [ -e over ]; do sleep 0.05; done) >/dev/null 2>&1 & echo result
 	MK
-	assert_eq "$(on_n1 sh -c 'mosix-make -f lost.mk >/dev/full 2>/dev/null; echo $?; touch over')" 125
+	assert_eq "$(on_n1 sh -c 'mosix-make -f lost.mk >/dev/full 2>/dev/null; echo $?; touch over')" 2
 }
 try "... but output that could not be written still fails the build" output_lost
 

@@ -186,7 +186,7 @@ split_errors() { # REDIRECTION
 }
 try "a subshell with the root's standard error is split off" split_errors '2>out'
 try "... also if it appends" split_errors '2>>out'
-try "... or has a further file of its caller" split_errors '2>out 3>>other & wait $!'
+try "... or has a further file of its caller" split_errors '2>>out 3>&2 4>other & wait $!'
 try "... or if a running process shares both outputs" split_errors '>out 2>&1 & wait $!'
 
 split_appends() {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "cli/run/user/input_peek.h"
@@ -225,6 +226,14 @@ int inputs_want(struct inputs *all, unsigned int stream, bool job_has_ended)
 	return in->peek ? input_peek_fd(in->peek) : in->from->io_fd;
 }
 
+/* A terminal has hung up, or the peer of a unix socket has closed it without reading all. */
+static bool is_plain_end(const struct ufd *from, ssize_t error)
+{
+	if (error == -ECONNRESET)
+		return socket_get_int(from->fd, SOL_SOCKET, SO_DOMAIN) == AF_UNIX;
+	return error == -EIO && (isatty(from->fd) || errno == EIO);
+}
+
 int inputs_read(struct inputs *all, unsigned int stream)
 {
 	struct input *in = &all->by_stream[stream];
@@ -246,8 +255,7 @@ int inputs_read(struct inputs *all, unsigned int stream)
 		in->wanted = 0;
 		return endpoint_put(all->ep, stream, buf, (size_t)n);
 	}
-	/* A terminal gives EIO after a hang-up. */
-	in->error = n == -EIO && in->from->is_terminal ? 0 : (int)n;
+	in->error = is_plain_end(in->from, n) ? 0 : (int)n;
 	endpoint_put_eof(all->ep, stream);
 	end_input(all, stream);
 	return 0;

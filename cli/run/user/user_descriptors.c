@@ -141,9 +141,7 @@ static bool can_travel(const struct search *s, const struct inherited *in, char 
 		return s->rules.has_queues || !has_other_end(s, in);
 	if (!S_ISREG(in->st.st_mode) || open_file_is_locked(in->fd))
 		return false;
-	/* Even a file that appends has a lock, which the job may take for its sharers. */
-	if (!is_input(in) && !(in->flags & O_APPEND && s->rules.automatic) &&
-	    open_file_sharers(in->fd) != SHARERS_NONE)
+	if (!is_input(in) && !(in->flags & O_APPEND) && open_file_sharers(in->fd) != SHARERS_NONE)
 		return true;
 	*ret_path = open_file_path(in->fd);
 	return *ret_path || !s->rules.may_stay;
@@ -334,13 +332,14 @@ static bool would_differ(const struct inherited *in)
 		return socket_get_int(in->fd, SOL_SOCKET, SO_TYPE) != SOCK_STREAM;
 	if (S_ISREG(in->st.st_mode))
 		return in->fd == STDIN_FILENO && open_file_is_locked(in->fd);
+	/* A terminal gives EIO after a hang-up. */
 	if (S_ISCHR(in->st.st_mode))
-		return !isatty(in->fd) &&
+		return !isatty(in->fd) && errno != EIO &&
 		       (in->fd != STDIN_FILENO || major(in->st.st_rdev) != MEM_MAJOR);
 	return !S_ISFIFO(in->st.st_mode);
 }
 
-/* user_io_init() has marked a closed one, which mosix-init then closes too. */
+/* One with FD_CLOEXEC stands for a child's closed input, which mosix-init then closes too. */
 static bool add_standard_null(struct user_descriptors *ud, const struct inherited *in)
 {
 	if (fcntl(in->fd, F_GETFD) & FD_CLOEXEC)

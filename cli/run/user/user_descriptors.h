@@ -5,8 +5,8 @@
  *
  *	/dev/null; a duplicate of a lower descriptor; the terminal    made anew
  *	one end of a pipe                                             a stream of the job link
- *	a file for reading, or for a single writer                    opened again, by its path
- *	a file that others have open for writing too                  a stream, to keep the order
+ *	a file for reading; for appending; for a single writer        opened again, by its path
+ *	a file in which others write at the same offset               a stream, to keep the order
  *	anything else                                                 real: the job stays at home
  */
 #ifndef MOSIX_CLI_RUN_USER_USER_DESCRIPTORS_H

@@ -32,7 +32,7 @@ static Mosix__StdioKind classify_descriptor(struct user_io *io, int fd, bool ter
 
 	if (fstat(fd, &st) < 0) {
 		/* open() returns this number, because the lower ones are open. */
-		(void)!open("/dev/null", O_RDWR | O_CLOEXEC);
+		(void)!open("/dev/null", O_RDWR);
 		return MOSIX__STDIO_KIND__STDIO_NULL;
 	}
 	if (user_io_is_null(&st))

@@ -20,9 +20,8 @@ struct user_io {
 };
 
 /*
- * Classifies descriptors 0 to 2. Opens /dev/null with O_CLOEXEC for closed ones, so that nothing
- * else takes their numbers. Without @terminal, a terminal counts as a pipe for output and as
- * /dev/null for input.
+ * Classifies descriptors 0 to 2. Opens /dev/null for closed ones, so that nothing else takes their
+ * numbers. Without @terminal, a terminal counts as a pipe for output and as /dev/null for input.
  */
 void user_io_init(struct user_io *ret, bool terminal);
 /* The same for a program that leaves its family. A carried socket gets no stream. */
