@@ -357,8 +357,10 @@ file has these limits:
 
 - While the disk has 256 MiB free, a write may return before it is in the file. If it then fails, so do all later ones.
   *mosix-run* says so, and does not exit with 0.
-- The job comes home to lock the file, or to use *pwrite*(2) or *fallocate*(2). On a duplicate of the descriptor, these
+- The job comes home to lock the file, or to use *pwrite*(2) or *fallocate*(2). On a duplicate above 2, these
   calls and *lseek*(2) fail instead. *mmap*(2) fails, and so does *copy_file_range*(2), as between two disks.
+- _/dev/stdout_ cannot be opened only for reading, and its link does not show the file's name. Only the *ulimit -f* of
+  *mosix-run* counts the whole file.
 - Some writes wait for *mosix-run*. If you stop *mosix-run* during one, the job cannot move until you continue it.
 
 The job does not move while it holds a POSIX lock on such a file. Nor does it move while it has opened _/dev/stdout_ and would

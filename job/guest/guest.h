@@ -114,7 +114,7 @@ Mosix__GuestExited *guest_job_exited(void);
 /* Has init deliver @sig. Returns false if the job cannot accept a signal now. */
 bool guest_signal(struct guest *g, int sig, bool group);
 /* Call it for the deputy's SIGCONT. Returns false if that only follows one that the job has had. */
-bool guest_takes_continue(void);
+bool guest_takes_continue(struct guest *g);
 /* Tells home of a signal that it has not sent itself, because its series may have to pause. */
 void guest_report_signal(struct guest *g, int sig);
 /* Puts the job's main process in the foreground or background of its terminal. */

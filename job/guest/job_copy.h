@@ -22,9 +22,11 @@ struct job_copy {
 	char *tree;           /* "/" at home, else where the home node's tree is mounted */
 	Mosix__JobSpec *spec; /* NULL until the job starts or arrives */
 	struct container container;
-	pid_t init;              /* 0 = none */
-	bool stopped;            /* by a signal */
-	bool stops_for_deputy;   /* it has got SIGSTOP for that, and no stop has been reported */
+	pid_t init;            /* 0 = none */
+	bool stopped;          /* by a signal */
+	bool stops_for_deputy; /* it has got SIGSTOP for that, and no stop has been reported */
+	bool has_told_stop; /* the job has stopped first, and its deputy has sent no SIGCONT since
+			     */
 	struct stat_view view;   /* as its tether gives it */
 	bool has_own_numbers;    /* a process has seen this node's file numbers in spite of that */
 	bool watches_names;      /* at its last move, it waited for new files with inotify */

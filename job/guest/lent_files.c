@@ -181,11 +181,16 @@ struct lent_numbers lent_files_find_numbers(const Mosix__JobSpec *spec)
 {
 	struct lent_numbers n = {};
 
+	for (size_t i = 0; spec->automatic && i < spec->n_file_fds; i++)
+		add_number(&n, spec->file_fds[i]);
 	add_if_lent(&n, spec, STDOUT_FILENO);
 	add_if_lent(&n, spec, STDERR_FILENO);
 	for (size_t i = 0; i < spec->n_descriptors; i++)
 		add_if_lent(&n, spec, spec->descriptors[i]->number);
 	for (size_t i = 0; i < files.numbers.count; i++)
 		add_number(&n, files.numbers.list[i]);
+	/* A shell hands any of them to a command as ">&2" or "2>&3". */
+	for (uint32_t fd = STDOUT_FILENO; n.count && fd <= STDERR_FILENO; fd++)
+		add_number(&n, fd);
 	return n;
 }

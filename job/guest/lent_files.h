@@ -40,7 +40,7 @@ bool lent_files_await_output(const struct job_copy *c, const struct streams *s);
 /* Prepares the move or parking of a frozen job. Returns 0 or a negative errno. */
 int lent_files_pack(const struct job_copy *c, struct streams *s, struct packer *p);
 void lent_files_unpack(const struct job_copy *c, struct unpacker *u);
-/* Returns the descriptors under which the job has inherited the files, or had them at its move. */
+/* Returns the descriptors under which the job, or a child, is likely to have such files. */
 struct lent_numbers lent_files_find_numbers(const Mosix__JobSpec *spec);
 
 #endif

@@ -75,10 +75,8 @@ static struct {
 	struct err delivery; /* what the user must know about them */
 	struct err loss;     /* see check_lost_writes() */
 	Mosix__GuestExited exited;
-	int untold_stop; /* a signal */
-	/* Both last until the deputy's next SIGCONT. */
-	bool has_told_stop; /* so the job has stopped before the deputy */
-	bool deputy_lags;   /* it stands for a stop that is over */
+	int untold_stop;  /* a signal */
+	bool deputy_lags; /* it stands for a stop that is over, and has sent no SIGCONT since */
 	uint64_t stop_fence;
 	uint64_t deputy_stop; /* the last one that home has told us of (GuestSignal) */
 	bool must_confirm;    /* that one */
@@ -381,12 +379,13 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		return start_beside_root(g, s, e);
 	for (int i = 0; i < LINK_STREAM_END; i++)
 		(void)lent_pipes_replace_output(&child[i], true);
+	for (int i = 0; i < LINK_STREAM_END; i++)
+		if (!(i == LINK_ERR && streams_stdio(g->streams)->err_to_out) &&
+		    (r = relayed_files_replace(g->relayed, &child[i], e)) < 0)
+			return r;
 	if (streams_stdio(g->streams)->err_to_out &&
 	    dup3(child[LINK_OUT], child[LINK_ERR], O_CLOEXEC) < 0)
 		return err_sys(e, -errno, "cannot create a pipe for the job");
-	for (int i = 0; i < LINK_STREAM_END; i++)
-		if ((r = relayed_files_replace(g->relayed, &child[i], e)) < 0)
-			return r;
 	child[INIT_BUNDLE_FD] = carried < 0 ? bundle : carried;
 	/* A waiting mosix-init has no /proc yet, in which files could be covered. */
 	if (s.at_home || !seen_cpus_differ_in_files(g->copy.spec))
@@ -454,14 +453,14 @@ static void tell_offsets(struct guest *g)
 }
 
 /* A deputy that has stopped delivers nothing. The next copy would not tell it. */
-static void tell_stop(const struct guest *g)
+static void tell_stop(struct guest *g)
 {
 	if ((life.deputy_lags || !carried_has_passed(g->carried, life.stop_fence)) &&
 	    job_copy_is_running(&g->copy))
 		return;
 	if (life.untold_stop && g->copy.stopped) {
 		streams_tell_deputy(g->streams, LINK_STOPPED, life.untold_stop);
-		life.has_told_stop = true;
+		g->copy.has_told_stop = true;
 	}
 	life.untold_stop = 0;
 }
@@ -479,34 +478,28 @@ static void wake_deputy(const struct guest *g)
 static void on_main_status(struct guest *g, int status)
 {
 	life.status = (uint32_t)status;
-	/* Another process, or a timer, has continued or killed the job. */
-	if (g->copy.stopped && !life.untold_stop &&
-	    (status & INIT_ORPHANS || !WIFSTOPPED(status))) {
+	/* Another process, or a timer, has continued or killed the job. It may have stopped again.
+	 */
+	if (g->copy.stopped && !life.untold_stop) {
 		life.deputy_lags = true;
 		wake_deputy(g);
 	}
+	g->copy.stopped = false;
 	if (status & INIT_ORPHANS) {
-		g->copy.stopped = false;
 		if (!job_spec_shares_memory(g->copy.spec) || g->copy.spec->detach)
 			return; /* only a family's deputies hand a job over */
 		tell_offsets(g);
 		(void)streams_flush(g->streams);
 		streams_tell_deputy(g->streams, LINK_ORPHANS, status & ~INIT_ORPHANS);
 	} else if (WIFSTOPPED(status)) {
-		/* init reports the stop again after a move has restored a stopped job. */
-		if (!g->copy.stopped) {
-			streams_take_tty(g->streams);
-			if (!g->copy.stops_for_deputy || WSTOPSIG(status) != SIGSTOP)
-				life.untold_stop = WSTOPSIG(status);
-			g->copy.stops_for_deputy = false;
-			life.stop_fence = carried_fence(g->carried);
-		}
+		streams_take_tty(g->streams);
+		if (!g->copy.stops_for_deputy || WSTOPSIG(status) != SIGSTOP)
+			life.untold_stop = WSTOPSIG(status);
+		g->copy.stops_for_deputy = false;
+		life.stop_fence = carried_fence(g->carried);
 		g->copy.stopped = true;
 		tell_stop(g);
-	} else if (WIFCONTINUED(status)) {
-		g->copy.stopped = false;
-	} else {
-		g->copy.stopped = false;
+	} else if (!WIFCONTINUED(status)) {
 		life.main_ended = true;
 		streams_tell_deputy(g->streams, LINK_ENDED, status);
 		return; /* GuestExited has the last numbers */
@@ -625,7 +618,7 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 			streams_await_signal(g->streams);
 			guest_job_read_state(g);
 			g->copy.stops_for_deputy = false;
-			life.deputy_lags |= life.has_told_stop;
+			life.deputy_lags |= g->copy.has_told_stop;
 		}
 		g->copy.stopped &= sig != SIGCONT;
 		life.killed |= sig == SIGKILL;
@@ -641,11 +634,11 @@ static bool pass_signal(struct guest *g, int sig, int reach)
 	return false;
 }
 
-bool guest_takes_continue(void)
+bool guest_takes_continue(struct guest *g)
 {
-	const bool is_echo = life.deputy_lags && life.has_told_stop;
+	const bool is_echo = life.deputy_lags && g->copy.has_told_stop;
 
-	life.deputy_lags = life.has_told_stop = false;
+	life.deputy_lags = g->copy.has_told_stop = false;
 	return !is_echo;
 }
 

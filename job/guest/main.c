@@ -145,7 +145,7 @@ static void reset_service_settings(void)
 
 static void on_signal(void *g, int sig, bool group)
 {
-	if (sig == SIGCONT && !guest_takes_continue())
+	if (sig == SIGCONT && !guest_takes_continue(g))
 		return;
 	guest_report_signal(g, sig);
 	(void)guest_signal(g, sig, group);

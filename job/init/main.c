@@ -28,8 +28,6 @@
 
 static struct started job;
 static struct init_report report;
-/* True while the program is stopped and that stop has been reported to the guest. */
-static bool stopped;
 /* True once the program has ended with @end_status. */
 static bool ended;
 static int end_status;
@@ -131,13 +129,8 @@ static void on_status(int status)
 		alarm(GRACE_SECONDS);
 		return;
 	}
-	/*
-	 * After a move the kernel reports the same stop again. The user may have continued the job
-	 * meanwhile, and a second report would stop it again.
-	 */
-	if (WIFSTOPPED(status) && (stopped || !is_still_stopped()))
+	if (WIFSTOPPED(status) && !is_still_stopped())
 		return;
-	stopped = WIFSTOPPED(status);
 	write_state(status, sizeof(report.state));
 }
 
@@ -196,18 +189,14 @@ static void forward_signal(int value)
 		(void)kill(job.parent, INIT_SIGNAL);
 	if (sig < 1 || sig > SIGRTMAX)
 		return;
-	if (sig == SIGCONT)
-		stopped = false;
 	if (reach == TO_ALL)
 		(void)kill(-1, sig);
 	else if (ended)
 		signal_former_group(sig);
 	else
 		(void)kill(reach == TO_GROUP ? -group : job.program, sig);
-	if (value & INIT_TO_ALL) {
-		stopped = false;
+	if (value & INIT_TO_ALL)
 		(void)kill(-1, SIGCONT);
-	}
 	if (sig == SIGTERM && reach > terminated)
 		terminated = reach;
 }

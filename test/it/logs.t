@@ -261,6 +261,14 @@ try "so it does away from home" detached '-n n2' ''
 try "and for a job that the job starts" detached '' '--spread mosix-run -n n2'
 try "and for a child" detached '' '--send seek'
 
+duplicates() {
+	gives $'input file is output file\nhead\nB' <<-'SH'
+		seq 3 >log; mosix-run -n n2 sh -c 'cat log >&2' 2>>log >/dev/null || grep -o 'input file is output file' log
+		mosix-run -n n2 job 'say("head"); os.lseek(1, 0, 0); fcntl.fcntl(1, fcntl.F_SETFL, os.O_APPEND); say("B", fd=2)' >log 2>&1; cat log
+	SH
+}
+try "away, descriptors 1 and 2 can stand for each other, and share their flags" duplicates
+
 full_disk() {
 	lab sh n1 sh -c 'mkdir -p /mnt/small && mount -t tmpfs -o size=64k,mode=777 small /mnt/small'
 	on_exit 'lab sh n1 umount -l /mnt/small; lab sh n1 rmdir /mnt/small'

@@ -174,6 +174,28 @@ for node in n1 n2; do
 	try "it ends if that process kills the stopped job on $node" ended_inside $node KILL 137
 done
 
+# The parent continues each second stop, and a descendant the others.
+stops_again() {
+	assert_eq "$(lab sh -u alice n1 timeout -s KILL 60 python3 -c 'import os, signal, subprocess, sys, tempfile
+os.chdir(folder := tempfile.mkdtemp())
+job = subprocess.Popen(["mosix-run", "-n", "n1", "python3", "-c", """import os, signal, time
+main, got = os.getpid(), []
+signal.signal(signal.SIGCONT, lambda *_: got.append(1))
+for turn in "012":
+    if not os.fork():
+        while not os.path.exists(turn): time.sleep(0.02)
+        os.remove(turn); os.kill(main, signal.SIGCONT); os._exit(0)
+    os.kill(main, signal.SIGSTOP); os.kill(main, signal.SIGSTOP)
+print(len(got))"""])
+for turn in "012":
+    os.waitpid(job.pid, os.WUNTRACED)
+    if turn == "1": subprocess.check_call(["mosixctl", "migrate", "-q", str(job.pid), "n2"])
+    assert os.waitpid(job.pid, os.WUNTRACED | os.WCONTINUED | os.WNOHANG) == (0, 0)
+    open(turn, "w").close(); os.waitpid(job.pid, os.WUNTRACED); os.kill(job.pid, signal.SIGCONT)
+print(job.wait()); os.rmdir(folder)' </dev/null | xargs)" "6 0"
+}
+try "its caller hears of a stop that follows such a continuation at once, also after a move" stops_again
+
 # The child acts like cpulimit, and its sibling stays stopped.
 throttled() {
 	assert_eq "$(lab sh -u alice n1 timeout -s KILL 60 mosix-run -n "$1" python3 -c 'import os, signal, time

@@ -29,7 +29,7 @@ int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t
 	pack_u64(&p, g->copy.job);
 	pack_u32(&p, g->state_serial);
 	pack_u64(&p, g->signal_seq);
-	pack_u8(&p, g->copy.stopped);
+	pack_u8(&p, g->copy.stopped ? 1 + g->copy.has_told_stop : 0);
 	pack_u64(&p, stats_max_rss(g->stats));
 	r = streams_pack(g->streams, &p);
 	travel_pack(g->travel, &p);
@@ -72,12 +72,12 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	struct unpacker u = {.data = data, .len = len};
 	uint32_t magic = unpack_u32(&u), version = unpack_u32(&u), serial;
 	uint64_t job = unpack_u64(&u), signal_seq, max_rss;
-	bool stopped;
+	uint8_t stopped;
 	int r;
 
 	serial = unpack_u32(&u);
 	signal_seq = unpack_u64(&u);
-	stopped = unpack_bool(&u);
+	stopped = unpack_u8(&u);
 	max_rss = unpack_u64(&u);
 	if (u.failed || magic != STATE_MAGIC || version < STATE_VERSION_MIN ||
 	    version > STATE_VERSION || (job != g->copy.job && is_move))
@@ -97,6 +97,7 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 		return r;
 	g->state_serial = serial;
 	g->copy.stopped = keeps_deputy && stopped;
+	g->copy.has_told_stop = keeps_deputy && stopped > 1;
 	stats_note_rss(g->stats, max_rss);
 	if (is_move) {
 		g->signal_seq = signal_seq;

@@ -191,10 +191,10 @@ static size_t append_file_calls(const uint32_t *fds, uint8_t n, struct sock_filt
 static size_t append_deputy_calls(const Mosix__JobSpec *spec, struct sock_filter *to, size_t count)
 {
 	const struct sock_filter library[] = {SKIP(BPF_JEQ, FAR_CALL, 0, 1), HOLD};
+	const struct lent_numbers numbers = lent_files_find_numbers(spec);
 
 	APPEND(to, count, library);
-	return append_file_calls(spec->file_fds, (uint8_t)MIN(spec->n_file_fds, STDIO_PIPES_MAX),
-				 to, count);
+	return append_file_calls(numbers.list, numbers.count, to, count);
 }
 
 /* The same for a job that has left its lent files at home. */
