@@ -28,7 +28,12 @@ static char *former_output;
 
 struct lent_numbers lent_files_find_numbers(const Mosix__JobSpec *spec)
 {
-	return lent;
+	struct lent_numbers n = lent;
+
+	for (size_t i = 0; spec->automatic && i < spec->n_file_fds && n.count < ARRAY_SIZE(n.list);
+	     i++)
+		n.list[n.count++] = spec->file_fds[i];
+	return n;
 }
 
 /* shared_input.c needs these, but not for the filter. */
