@@ -497,7 +497,9 @@ static int receive_hello(struct endpoint *ep, const struct link_frame *f)
 			o->eof_sent = false;
 		} else {
 			in->ack_due = in->delivered > 0 || in->eof_delivered;
-			in->broken_due = in->broken && !in->broken_acked;
+			/* The answer may have come from a copy that had packed its state already.
+			 */
+			in->broken_due = in->broken;
 		}
 	}
 	ep->control_sent = hello_get(f, LINK_CONTROL);

@@ -410,6 +410,24 @@ static void test_broken_survives_a_cut(void **state)
 	assert_false(endpoint_is_at_end(p->deputy, LINK_OUT));
 }
 
+static void test_broken_survives_a_move(void **state)
+{
+	struct pair *p = *state;
+	_cleanup_free_ uint8_t *blob = nullptr;
+	size_t len;
+
+	assert_int_equal(endpoint_pack(p->guest, &blob, &len), 0);
+	endpoint_break(p->deputy, LINK_OUT);
+	exchange(p->guest, p->deputy);
+	assert_true(endpoint_is_break_acked(p->deputy, LINK_OUT));
+	endpoint_free(p->guest);
+	assert_int_equal(endpoint_unpack(&p->guest, blob, len), 0);
+	endpoint_path_up(p->deputy);
+	endpoint_path_up(p->guest);
+	exchange(p->guest, p->deputy);
+	assert_true(endpoint_is_broken(p->guest, LINK_OUT));
+}
+
 static void test_control_follows_data(void **state)
 {
 	static const enum link_kind kinds[] = {LINK_DATA, LINK_EOF, LINK_SIGNAL, LINK_DATA};
@@ -613,6 +631,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_writes_stay_whole, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_held_acks, pair_setup, pair_teardown),
 		cmocka_unit_test_setup_teardown(test_broken_survives_a_cut, pair_setup,
+						pair_teardown),
+		cmocka_unit_test_setup_teardown(test_broken_survives_a_move, pair_setup,
 						pair_teardown),
 		cmocka_unit_test_setup_teardown(test_window_size_is_the_latest, pair_setup,
 						pair_teardown),
