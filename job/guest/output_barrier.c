@@ -305,7 +305,8 @@ static bool find_next_turn(struct output_barrier *b)
 	streams_mark_turns(b->streams, b->next.stream, &r->mark);
 	if (streams_bytes_before(b->streams, &r->mark) &&
 	    streams_has_only_end(b->streams, b->next.stream))
-		r->mark = (struct output_mark){};
+		r->mark = (struct output_mark){.offsets[LINK_CONTROL] =
+						       r->mark.offsets[LINK_CONTROL]};
 	pass_late_streams(b, r);
 	return true;
 }

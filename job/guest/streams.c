@@ -68,7 +68,8 @@ struct streams {
 	uint64_t file_results;
 	unsigned int result_count;
 
-	uint64_t last_post; /* the number of that control message */
+	uint64_t flushed[LINK_STREAM_END]; /* the last call waits for this much of each output */
+	uint64_t last_post;                /* the number of that control message */
 	bool has_signalled; /* since the last result, which must not overtake that signal */
 	bool must_tell;     /* the deputy must get all control messages before the job's end */
 
@@ -506,6 +507,9 @@ void streams_mark_turns(const struct streams *s, unsigned int next, struct outpu
 		if (s->has_turn[i])
 			ret->offsets[i] += stdio_unread(&s->stdio, i);
 	}
+	/* A new path would carry the stream ahead of an earlier post. */
+	if (next != LINK_CONTROL && endpoint_put_total(s->ep, next) >= s->flushed[next])
+		ret->offsets[LINK_CONTROL] = s->last_post;
 }
 
 bool streams_has_only_end(const struct streams *s, unsigned int stream)
@@ -614,7 +618,7 @@ int streams_flush(struct streams *s)
 
 		if (!is_output_pipe(s, i) && i != LINK_TTY_OUT)
 			continue;
-		end = find_end(s, i);
+		end = s->flushed[i] = find_end(s, i);
 		le_put(body, end, sizeof(body));
 		if (!endpoint_is_broken(s->ep, i) && end > endpoint_taken(s->ep, i))
 			r = endpoint_control_put(s->ep, LINK_FLUSH, (uint16_t)i, body,
