@@ -356,14 +356,19 @@ try "a job survives SIGSTOP, SIGCONT and SIGTRAP at any moment of its checkpoint
 resumed() { # CALL WANTED
 	assert_eq "$(family <<-SH
 		mkfifo input; exec 3<>input
-		mosix-run -n n1 python3 -c 'import ctypes, struct, time
+		mosix-run -n n1 python3 -c 'import ctypes, struct, threading, time
 		libc, pair = ctypes.CDLL(None), lambda a, b: (ctypes.c_long * 2)(a, b)
 		polled, semaphore = ctypes.create_string_buffer(struct.pack("ihh", 0, 1, 0)), (ctypes.c_long * 4)()
-		libc.sem_init(semaphore, 0, 0); began = time.monotonic(); open("ready", "w")
+		libc.sem_init(semaphore, 0, 0); began = time.monotonic()
+		def watch():
+		    calls = "7 ", "230 ", f"202 {ctypes.addressof(semaphore):#x} "
+		    while not open("/proc/self/syscall").read().startswith(calls): time.sleep(0.02)
+		    open("/proc/self/comm", "w", buffering=1).write("sleeper\\n"); open("ready", "w")
+		threading.Thread(target=watch).start()
 		print($1)' <input 3>&- &
-		await ready; process=\$(pgrep -nf 'python3 -c import ctypes')
+		await ready; process=\$(pgrep ^sleeper)
 		has_state() { until grep -q "^State:.\$1" /proc/\$process/status; do sleep 0.02; done; }
-		has_state S; kill -STOP \$process; has_state T; kill -CONT \$process; has_state S
+		kill -STOP \$process; has_state T; kill -CONT \$process; has_state S
 		mosixctl migrate -q \$! n2 2>&1 | grep -o 'stopped and continued' || true
 		echo >&3; wait \$!
 	SH
