@@ -205,6 +205,12 @@ static void clean_up_restore(struct engine *en)
 		remove_ghosts(en);
 }
 
+void engine_wait_by(struct engine *en, engine_wait_fn *wait, void *arg)
+{
+	en->wait = wait;
+	en->wait_arg = arg;
+}
+
 struct engine *engine_free(struct engine *en)
 {
 	if (!en)
@@ -217,7 +223,9 @@ struct engine *engine_free(struct engine *en)
 	}
 	if (!has_exited(en->criu_pidfd)) {
 		signal_pidfd(en->criu_pidfd, SIGCONT); /* the worker may have paused it */
-		if (en->role == ENGINE_SOURCE)
+		if (en->wait)
+			en->wait(en->wait_arg, en->criu_pidfd, FREE_GRACE_MS);
+		else if (en->role == ENGINE_SOURCE)
 			(void)fd_wait(en->criu_pidfd, POLLIN, FREE_GRACE_MS);
 		signal_pidfd(en->criu_pidfd, SIGKILL);
 		(void)fd_wait(en->criu_pidfd, POLLIN, FREE_GRACE_MS);

@@ -164,6 +164,10 @@ struct engine_restore {
  */
 int engine_spawn(struct engine **ret, enum engine_role role, const char *cgroup,
 		 const char *worker_cgroup, struct err *e);
+/* Waits until @fd is readable, for at most @ms. */
+typedef void engine_wait_fn(void *arg, int fd, int ms);
+/* Source: criu may need the caller's answers to finish, so engine_free() waits for it by @wait. */
+void engine_wait_by(struct engine *en, engine_wait_fn *wait, void *arg);
 /*
  * Kills the worker and criu if they still run. If that interrupts a restore with ghost files, also
  * kills the unfinished copy and removes those files. Returns NULL.

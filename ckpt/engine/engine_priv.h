@@ -35,6 +35,8 @@ struct engine {
 	char *ghosts;      /* paths to remove if the worker dies; see ckpt/criu/ghost_files.h */
 	size_t ghosts_len; /* bytes */
 	int loans;         /* see engine_take_loans() */
+	engine_wait_fn *wait;
+	void *wait_arg;
 };
 
 /* engine.c */

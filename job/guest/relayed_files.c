@@ -17,6 +17,7 @@
 
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/system/held_call.h"
@@ -544,6 +545,12 @@ int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e)
 bool relayed_files_exist(const struct relayed_files *r)
 {
 	return r->mount.buffer;
+}
+
+void relayed_files_serve_until(void *relayed_files, int fd, int ms)
+{
+	relayed_mount_serve_until(&((struct relayed_files *)relayed_files)->mount, fd,
+				  clock_ms() + ms);
 }
 
 bool relayed_files_is_busy(const struct relayed_files *r)

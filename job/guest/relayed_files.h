@@ -35,6 +35,8 @@ struct relayed_files *relayed_files_new(const struct job_copy *copy, struct stre
  */
 int relayed_files_replace(struct relayed_files *r, int *fd, struct err *e);
 bool relayed_files_exist(const struct relayed_files *r);
+/* Answers requests, such as criu's, until @fd is readable, for at most @ms. */
+void relayed_files_serve_until(void *relayed_files, int fd, int ms);
 void relayed_files_on_result(struct relayed_files *r, int64_t result);
 /* Call it before the loop waits. */
 void relayed_files_before_wait(struct relayed_files *r);

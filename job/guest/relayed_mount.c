@@ -22,6 +22,7 @@
 #include "ckpt/process/relayed_name.h"
 #include "common/array.h"
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/number.h"
 #include "job/guest/event_loop.h"
@@ -205,6 +206,16 @@ int relayed_mount_start(struct relayed_mount *m)
 	return 0;
 }
 
+void relayed_mount_serve_until(const struct relayed_mount *m, int fd, int64_t end_ms)
+{
+	struct pollfd p[] = {{.fd = fd, .events = POLLIN}, {.fd = m->io.fd, .events = POLLIN}};
+	bool serves = m->buffer;
+
+	for (int64_t left; !p[0].revents && (left = end_ms - clock_ms()) > 0;)
+		if (poll(p, 1 + serves, (int)MIN(left, INT_MAX)) > 0 && serves && p[1].revents)
+			serves = serve(m);
+}
+
 struct opening {
 	int root, flags, done, result;
 	char path[sizeof(RELAYED_DIR) + STDIO_KEY_MAX];
@@ -224,7 +235,6 @@ static void *open_file(void *arg)
 int relayed_mount_open(struct relayed_mount *m, unsigned int stream, int flags)
 {
 	_cleanup_fd_ int done = eventfd(0, EFD_CLOEXEC);
-	struct pollfd p[] = {{.fd = done, .events = POLLIN}, {.fd = m->io.fd, .events = POLLIN}};
 	struct opening o = {.root = m->root, .flags = flags, .done = done};
 	pthread_t thread;
 	int error;
@@ -235,8 +245,7 @@ int relayed_mount_open(struct relayed_mount *m, unsigned int stream, int flags)
 	error = pthread_create(&thread, NULL, open_file, &o);
 	if (error)
 		return -error;
-	while (poll(p, ARRAY_SIZE(p), -1) < 0 || !p[0].revents)
-		(void)serve(m);
+	relayed_mount_serve_until(m, done, INT64_MAX);
 	pthread_join(thread, NULL);
 	return o.result;
 }

@@ -39,6 +39,8 @@ struct relayed_mount {
 
 /* Returns 0 or a negative errno. */
 int relayed_mount_start(struct relayed_mount *m);
+/* Answers requests outside the event loop, until @fd is readable or clock_ms() is @end_ms. */
+void relayed_mount_serve_until(const struct relayed_mount *m, int fd, int64_t end_ms);
 /* Returns a descriptor for writing to the file of @stream, or a negative errno. */
 int relayed_mount_open(struct relayed_mount *m, unsigned int stream, int flags);
 /* @error is 0 or a negative errno. Returns false if nobody waits for the reply. */

@@ -1,11 +1,12 @@
 #!/bin/bash
 # Checks that a process which is killed while criu saves its job stays dead, and takes no other process with it.
-# wide: a kill before and after criu's work in the processes
+# wide: a kill before and after criu's work in the processes; an abort, and a kill of criu
 # campaign: kills at many moments of the dump, and while criu collects the processes
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
 . "${0%/*}/ledger.sh"
+. "${0%/*}/family.sh"
 lab_need 2
 unbalanced
 needs_fail_points
@@ -42,6 +43,54 @@ killed_at() { # POINT [AWAIT]
 }
 try "a process dies before criu runs its code in the others" killed_at ckpt/seized
 try "a process dies when criu has saved it" killed_at ckpt/frozen-again
+
+# criu asks the guest about a relayed file while its code is in the job. The job's own filter forbids getppid().
+spinner='import ctypes, os, struct
+libc = ctypes.CDLL(None)
+code = ctypes.create_string_buffer(struct.pack("HBBI" * 4, 32, 0, 0, 0, 21, 0, 1, 110, 6, 0, 0, 0x50001, 6, 0, 0, 0x7fff0000))
+assert libc.prctl(38, 1, 0, 0, 0) == libc.prctl(22, 2, struct.pack("HP", 4, ctypes.addressof(code))) == 0
+def areas(): return [line.split()[0] for line in open("/proc/self/maps") if "x" in line.split()[1]]
+before = areas(); open("/proc/self/comm", "w", buffering=1).write("spinner\n"); allowed = 0
+while not os.path.exists("end"): allowed += sum(libc.syscall(110) >= 0 for _ in range(100000))
+print("allowed", allowed, "unchanged", areas() == before)'
+
+# ACTION runs while criu waits for the guest, which is stopped. It gets the PIDs of both.
+disturbed_dump() { # ACTION WANTED
+	local runner mover pids
+	family >"$test_tmp/said" <<-SH &
+		exec 3>log
+		mosix-run -n n2 python3 -c '$spinner' >&3 2>&3 & echo \$! \$PWD >~/spinner
+		wait \$!; cat log; rm ~/spinner
+	SH
+	runner=$!
+	wait_for 30 lab sh n2 pgrep ^spinner
+	trap 'lab sh n2 rm -rf /run/mosix-fail' EXIT
+	test_number ckpt/seized pause n2
+	lab sh -u alice n1 sh -c 'read -r pid dir <~/spinner; ! mosixctl migrate $pid n1 && touch $dir/end' &
+	mover=$!
+	wait_for 30 lab sh n2 test -e /run/mosix-fail/ckpt.seized.reached
+	pids=$(lab sh n2 timeout 30 bash -ec 'criu=$(pgrep -x criu) guest=$(ps -o ppid= -p "$(pgrep -x mosix-ckpt)")
+		kill -STOP $guest; rm /run/mosix-fail/ckpt.seized
+		until grep -q request_wait_answer /proc/$criu/wchan &&
+			[[ $(readlink /proc/$criu/fd/$(($(cut -d" " -f2 /proc/$criu/syscall)))) == /proc/pipe:* ]]; do :; done
+		echo $criu $guest')
+	# shellcheck disable=SC2086
+	"$1" $pids
+	wait "$mover" "$runner"
+	assert_match "$(cat "$test_tmp/said")" "$2"
+}
+
+# The source's worker must not notice the failure itself.
+destination_fails() {
+	lab sh n2 sh -c "pkill -STOP -x mosix-ckpt; kill -STOP $1; kill -CONT $2"
+	wait_for 30 lab sh n2 grep -q '^State:.T' "/proc/$1/status"
+	kill_listed n1 pgrep -x mosix-ckpt
+}
+try "criu leaves a job with a relayed file in good order when its move is aborted" \
+	disturbed_dump destination_fails '^allowed 0 unchanged True$'
+
+criu_dies() { lab sh n2 sh -c "kill -KILL $1; kill -CONT $2"; }
+try "a job never runs without its filters when criu is killed" disturbed_dump criu_dies '^allowed 0 '
 
 campaign || exit 0
 

@@ -3,7 +3,10 @@
 #include "ckpt/preload/dump/interference.h"
 
 #include <errno.h>
+#include <poll.h>
+#include <sched.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
@@ -27,6 +30,26 @@ static volatile struct {
 	bool is_interrupted; /* by criu */
 } patient;
 static siginfo_t held_trap;
+
+/* ------------------------------------------------------------------ criu's own death */
+
+static int await_exit(void *pidfd)
+{
+	(void)syscall(SYS_prctl, PR_SET_NAME, "mosix-dump-fds");
+	return (int)syscall(SYS_poll, &(struct pollfd){*(int *)pidfd, POLLIN, 0}, 1L, -1L);
+}
+
+/* It is no child, because criu waits for all of those. */
+static void keep_descriptors(void)
+{
+	static alignas(16) char stack[1 << 15];
+	static int pidfd;
+
+	pidfd = (int)syscall(SYS_pidfd_open, getpid(), 0);
+	if (pidfd >= 0)
+		(void)clone(await_exit, stack + sizeof(stack),
+			    CLONE_VM | CLONE_FILES | CLONE_PARENT, &pidfd);
+}
 
 /* ------------------------------------------------------------------ stopped processes */
 
@@ -72,6 +95,8 @@ int kill(pid_t pid, int signal)
 
 bool interference_admits(enum __ptrace_request request, pid_t tid)
 {
+	if (!has_collected && request == PTRACE_SETSIGMASK)
+		keep_descriptors();
 	has_collected |= request == PTRACE_SETSIGMASK;
 	if (!has_collected) {
 		owes_stop = request == PTRACE_CONT && tid == last_stopped;

@@ -10,6 +10,10 @@
  * criu would also let a stopped process run to take its stop signals, which discards other ones,
  * and would stop it again at the end, which undoes a SIGCONT. Neither reaches the kernel; see
  * ckpt/process/inject.h.
+ *
+ * criu's code leaves a process when its socket to criu closes. A dying criu closes that before it
+ * stops tracing, so the job would run without its seccomp filters for a moment. A second process
+ * therefore shares criu's descriptors until criu is gone.
  */
 #ifndef MOSIX_CKPT_PRELOAD_DUMP_INTERFERENCE_H
 #define MOSIX_CKPT_PRELOAD_DUMP_INTERFERENCE_H

@@ -226,6 +226,8 @@ int move_start_worker(struct guest *g, enum engine_role role, worker_event_fn *o
 	const int r = engine_spawn(&move.engine, role,
 				   role == ENGINE_DESTINATION ? g->copy.cgroup : NULL, NULL, e);
 
+	if (r == 0 && role == ENGINE_SOURCE && relayed_files_exist(g->relayed))
+		engine_wait_by(move.engine, relayed_files_serve_until, g->relayed);
 	move.role = role;
 	move.on_event = on_event;
 	ev_io_init(&move.io, on_worker_readable, -1, 0);
