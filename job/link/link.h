@@ -93,6 +93,9 @@
 #define LINK_DATA_MAX (32u << 10)
 #define LINK_BODY_MAX (LINK_REF + LINK_HEADER + LINK_DATA_MAX)
 #define LINK_WINDOW (256u << 10)
+/* A job's inputs share this window, but each has room for what a pipe of the usual size holds. */
+#define LINK_INPUT_WINDOW (2 * (size_t)LINK_WINDOW)
+#define LINK_PIPE_BYTES (64u << 10)
 #define LINK_LANE 0x80u
 #define LINK_DATA_UNFINISHED 1u
 #define LINK_DATA_COLLECTED 2u

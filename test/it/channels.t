@@ -158,6 +158,27 @@ input_then_signal() {
 }
 try "input is there when a later signal arrives" input_then_signal
 
+input_then_close() {
+	gives '20' <<-'SH'
+		cat >parent.py <<-'PY'
+		from work import *
+		(data, give), *ends = [os.pipe() for _ in range(21)]
+		code = f"""total = 0
+		for end in {[end for end, _ in ends]}:
+		    print(flush=True); os.read(end, 1); total += (n := len(os.read({data}, 60000))) == 60000
+		    while n < 60000: n += len(os.read({data}, 60000))
+		print(total)"""
+		job = subprocess.Popen(["mosix-run", "-n", "n2", "far", code], stdout=-1, pass_fds=[data] + [end for end, _ in ends])
+		for fd in [data] + [end for end, _ in ends]: os.close(fd)
+		for _, end in ends:
+		    job.stdout.readline(); os.write(give, bytes(60000)); os.close(end)
+		print(int(job.stdout.read())); job.wait()
+		PY
+		python3 parent.py
+	SH
+}
+try "input is there when another input ends, however many the job has" input_then_close
+
 output_then_signal() {
 	gives 20 <<-'SH'
 		cat >parent.py <<-'PY'

@@ -17,11 +17,7 @@
 #include "common/fd.h"
 
 #define READ_SIZE (128u << 10)
-#define CLAIM_MAX (64u << 10) /* bytes; the job's pipe holds no more */
-#define FIRST_LOOK_CLAIMS 16  /* we look for the other readers again at each doubling */
-/* Home holds input back now and then (daemon/home/deputy/input_relay.h), and has room for this
- * much. */
-#define SHARED_WINDOW (2 * (size_t)LINK_WINDOW)
+#define FIRST_LOOK_CLAIMS 16 /* we look for the other readers again at each doubling */
 
 struct input {
 	struct ufd *from; /* NULL: the stream is no input; else @extra or standard input */
@@ -198,7 +194,8 @@ void inputs_settle(struct inputs *all)
 static size_t input_room(const struct inputs *all, unsigned int stream)
 {
 	const size_t space = endpoint_space(all->ep, stream);
-	const size_t window = MIN(SHARED_WINDOW / all->count, LINK_WINDOW);
+	const size_t window =
+		MIN(MAX(LINK_INPUT_WINDOW / all->count, LINK_PIPE_BYTES), LINK_WINDOW);
 	const struct input *in = &all->by_stream[stream];
 
 	if (in->on_demand)
@@ -347,7 +344,7 @@ static uint64_t claim_from_pipe(struct inputs *all, unsigned int stream, size_t 
 				uint64_t position)
 {
 	struct input *in = &all->by_stream[stream];
-	static uint8_t buf[CLAIM_MAX];
+	static uint8_t buf[LINK_PIPE_BYTES];
 	size_t count, copied;
 	ssize_t n = -EAGAIN;
 
@@ -401,7 +398,7 @@ int64_t inputs_claim(struct inputs *all, const uint64_t args[LINK_CALL_WORDS])
 						       args[1]);
 	} else {
 		in->may_be_unread = args[0] & LINK_FOR_SLEEPER;
-		result = claim_from_pipe(all, stream, MIN(args[1], CLAIM_MAX), args[2]);
+		result = claim_from_pipe(all, stream, MIN(args[1], LINK_PIPE_BYTES), args[2]);
 		result = result << LINK_COUNT_BITS | (MAX(in->demanded, result) - result);
 	}
 	if (in->claims >= FIRST_LOOK_CLAIMS && stdc_has_single_bit(in->claims))

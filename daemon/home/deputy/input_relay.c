@@ -13,8 +13,8 @@
 #include "daemon/home/jobs_priv.h"
 #include "daemon/mfs/barrier.h"
 
-/* Twice the windows of both input streams. Only a flood of tiny frames reaches it. */
-#define HELD_BYTES_MAX (4 * LINK_WINDOW)
+/* More than the windows of all inputs. Only a flood of tiny frames reaches it. */
+#define HELD_BYTES_MAX (2 * LINK_INPUT_WINDOW + LINK_EXTRA_MAX * LINK_PIPE_BYTES)
 
 static void send_frame(struct job *j, const void *body, size_t len)
 {
