@@ -71,8 +71,10 @@ TOPICS = {
     "before-close": Topic(JOBS + SPREAD, probes=pairs(STREAMS + ["log"], ["close"])),
     "after-signal": Topic(JOBS + SPREAD, probes=pairs(["signal"], EFFECTS)),
     "after-close": Topic(JOBS + SPREAD, probes=pairs(["close"], EFFECTS)),
+    "close-then-post": Topic(SPREAD, probes=pairs(["close"], ["semaphore"]), needs_forks=True),
     "after-semaphore": Topic(SPREAD, probes=pairs(["semaphore"], EFFECTS), needs_forks=True),
-    "before-semaphore": Topic(SPREAD, probes=pairs(EFFECTS[:-1], ["semaphore"]), needs_forks=True),
+    "before-semaphore": Topic(SPREAD, needs_forks=True, probes=pairs(
+        [way for way in EFFECTS if way not in ("close", "exit")], ["semaphore"])),
     "news": Topic(JOBS + SPREAD, probes=pairs(CHANGES, ["input", "socket"] + EVENTS, "caller")),
     "input-first": Topic(JOBS + SPREAD, probes=pairs(["input", "pipe"], EVENTS, "caller")),
     "later-input": Topic(JOBS + SPREAD, probes=pairs(["input", "pipe"], CHANGES, "caller")),

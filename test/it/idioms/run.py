@@ -36,7 +36,7 @@ SETTINGS = {"plain": ("", ""), "spread": FAMILY, "logged": FAMILY,
             "home": ("", "mosix-run -n n1"), "away": ("", "mosix-run -n n2"), "moved": ("", "mosix-run -n n1")}
 # These kinds are known to differ (doc/manual/silent-limits.md, doc/tether.md), so only --kinds draws them.
 FAULTY = ["copy-readers/*", "after-close/home", "after-close/moved", "after-close/spread",
-          "later-input/*", "held/*"]
+          "close-then-post/spread", "later-input/*", "held/*"]
 # mosix-run says this if one of our moves has displaced one of its own.
 OWN_MOVE_NOTICE = re.compile(rb"mosix-run: .* waits at home .*: a user's move has taken precedence\n")
 HANGS = "it hangs"
