@@ -14,13 +14,13 @@
 #include "ckpt/checkpoint/contents.h"
 #include "ckpt/kept/limits.h"
 #include "ckpt/kept/survey.h"
-#include "ckpt/process/own_shm.h"
 #include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 #include "common/net/message.h"
 
 /* Less than the time for which the worker waits. */

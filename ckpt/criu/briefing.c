@@ -10,10 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/process/own_shm.h"
 #include "ckpt/process/program_paths.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/own_shm.h"
 
 struct briefing {
 	pid_t worker;

@@ -23,10 +23,10 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
-#include "ckpt/process/own_shm.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/files/own_shm.h"
 #include "common/net/message.h"
 #include "common/pack.h"
 

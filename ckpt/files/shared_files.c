@@ -18,12 +18,12 @@
 #include <linux/magic.h>
 
 #include "ckpt/process/file_reader.h"
-#include "ckpt/process/own_shm.h"
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 #include "common/mfs/ioctl.h"
 #include "common/system/proc.h"
 #include "common/system/proc_files.h"

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "ckpt/memory/system_v.h"
-#include "ckpt/process/own_shm.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/own_shm.h"
 #include "common/pack.h"
 
 #define DELETED " (deleted)"

@@ -18,7 +18,7 @@
 
 static bool is_time(const struct held_call *c, uint64_t address)
 {
-	struct timespec t;
+	struct timespec t = {};
 
 	return held_call_read(c, address, &t, sizeof(t)) && t.tv_sec >= 0 && t.tv_nsec >= 0 &&
 	       t.tv_nsec < 1'000'000'000;

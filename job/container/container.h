@@ -23,8 +23,8 @@
 #include <sys/types.h>
 
 #include "ckpt/engine/engine.h"
-#include "ckpt/process/own_shm.h"
 #include "common/err.h"
+#include "common/files/own_shm.h"
 #include "common/rights/file_user.h"
 #include "common/rights/namespace_owner.h"
 #include "job/container/mount_origins.h"

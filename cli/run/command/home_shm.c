@@ -10,10 +10,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ckpt/process/own_shm.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 
 #define SCRIPT_MAX_BYTES (32u << 10)
 #define WORDS_MAX 4 /* among which a script is looked for */

@@ -10,9 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "ckpt/process/own_shm.h"
 #include "common/config/settings.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 #include "job/init/init.h"
 
 /* Resolves the longest beginning of @path that exists. */

@@ -18,13 +18,13 @@
 #include <sys/utsname.h>
 #include <termios.h>
 
-#include "ckpt/process/own_shm.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/home_hosts.h"
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 #include "common/files/system_trees.h"
 #include "common/net/message.h"
 #include "common/net/published_port.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Where a job has the tmpfs whose files move with it. */
-#ifndef MOSIX_CKPT_PROCESS_OWN_SHM_H
-#define MOSIX_CKPT_PROCESS_OWN_SHM_H
+#ifndef MOSIX_COMMON_FILES_OWN_SHM_H
+#define MOSIX_COMMON_FILES_OWN_SHM_H
 
 #define OWN_SHM_USUAL "/dev/shm"
 /* A root, its automatic children and a job with --home-shm have the /dev/shm of their home. */
