@@ -43,13 +43,16 @@ progresses() {
 }
 more_than() { [ "$(rounds)" -gt "$1" ]; }
 
+# While the source is frozen, the one copy may be a restore that has yet to be given up.
+runs_once() {
+	state_is running && one_copy && assert_eq "$(copies | cut -d' ' -f1)" "n$(job_field $job node)" "node of the copy"
+}
+
 # settled: checks that exactly one copy runs, makes progress, and is on the node that home reports
 settled() {
-	wait_for 90 one_copy
-	wait_for 60 state_is running
+	wait_for 90 runs_once
 	progresses
-	one_copy
-	assert_eq "$(copies | cut -d' ' -f1)" "n$(job_field $job node)" "node of the copy"
+	runs_once
 }
 state_is() { assert_eq "$(job_field $job state)" "$1" state; }
 
