@@ -44,6 +44,7 @@
 #define AREA_AVX_BYTES 256u /* the upper halves, from AREA_MIN on */
 #define AREA_MAX (64u << 10)
 #define COMPACTED (UINT64_C(1) << 63)
+#define TILE_DATA (UINT64_C(1) << 18)
 
 /* A signal frame's mcontext_t, with the pointer to the area, lies within these bytes below it. */
 #define CONTEXT_REACH 512u
@@ -325,6 +326,13 @@ static bool has_only_sse(const struct visit *v, uint64_t address, uint64_t used)
 				      memcmp(avx, zeros, sizeof(avx)) == 0);
 }
 
+/* A signal frame has no room for the tiles of AMX until its thread uses them. */
+static bool is_size_of_kernel(uint32_t size)
+{
+	return size == cpu_xsave_size() ||
+	       (cpu_xcr0() & TILE_DATA && size == cpu_xsave_size_for(~TILE_DATA));
+}
+
 /*
  * The kernel silently loads only SSE from an area that is larger than its own. Some kernels from
  * 6.15 on do that with a smaller one too, and the job may reach one before its handler returns.
@@ -346,7 +354,7 @@ static int check_signal_frame(const struct visit *v, struct stack *st, size_t in
 		return 0;
 	if (!cpu_has_layout(sw.xstate_bv, sw.xstate_size) || sw.xstate_size > cpu_xsave_size() ||
 	    area[AREA_HEADER / WORD] & ~cpu_xcr0() ||
-	    (sw.xstate_size < cpu_xsave_size() &&
+	    (!is_size_of_kernel(sw.xstate_size) &&
 	     !has_only_sse(v, address, area[AREA_HEADER / WORD])))
 		return refuse(v, "is in a signal handler", true);
 	if (!st->interrupted && regs[REG_RSP] - st->start >= st->count * WORD)

@@ -263,11 +263,10 @@ static void falsify_frame(int sig, siginfo_t *info, void *context)
 	struct _fpx_sw_bytes *sw = (void *)(area + 464);
 	const uint32_t mark = FP_XSTATE_MAGIC2;
 
-	if ((falsified >= OF_SSE && falsified <= OF_AVX) || falsified == IN_TRAMPOLINE) {
+	if (falsified >= OF_SSE && falsified <= OF_AVX) {
 		sw->xstate_size = 832;
 		sw->xstate_bv = XCR0_SSE | XCR0_AVX;
-		area[512] = falsified == OF_SSE || falsified == IN_TRAMPOLINE ? XCR0_SSE
-									      : XCR0_SSE | XCR0_AVX;
+		area[512] = falsified == OF_SSE ? XCR0_SSE : XCR0_SSE | XCR0_AVX;
 		memset(area + 513, 0, 832 - 513);
 		area[831] = falsified != UNUSED_AVX;
 	}
@@ -302,9 +301,7 @@ static void test_signal_frames(void **state)
 		[IN_TRAMPOLINE] = "in the dynamic loader",
 	};
 
-	/* With AMX, the kernel's own frames are smaller than the CPU's area. */
-	for (falsified = cpu_xcr0() & XCR0_AMX ? OF_SSE : AS_IT_IS; falsified < ARRAY_SIZE(reasons);
-	     falsified++)
+	for (falsified = AS_IT_IS; falsified < ARRAY_SIZE(reasons); falsified++)
 		assert_verdict(start(enter_handler), reasons[falsified]);
 }
 
@@ -345,7 +342,7 @@ static void test_trampoline_frames(void **state)
 		{{0x6, compacted | 0xee, true, false}, true},
 	};
 
-	falsified = cpu_xcr0() & XCR0_AMX ? OF_SSE : AS_IT_IS;
+	falsified = AS_IT_IS;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		fake = cases[i].frame;
 		assert_verdict(start(fake_trampoline_frame),
