@@ -87,9 +87,12 @@ returns before its data arrive.
 
 A job comes home if it needs more than that, for example to listen, to send datagrams or to use a named
 pipe. A detached job comes home for any such connection. *mosixctl explain* says why it came. If the job cannot
-come, *mosix-run* says so, and the job makes that system call on its present node.
+come, *mosix-run* says so. A call for a server then fails with EHOSTUNREACH; any other is made on the job's node.
 
-A job that you have put on a node (*-n*, *-r*, *mosixctl migrate*) can listen there, and prefers that node's servers.
+Queries for a name server on loopback go home while the job stays where it is.
+
+A job that you have put on a node (*-n*, *-r*, *mosixctl migrate*) can listen there, for that node's programs and jobs.
+Only a job with *--resident* reaches the node's own servers.
 
 # LIMITS
 
@@ -189,11 +192,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Uses System V IPC or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs, and X11 windows may show wrong pixels.
    You are warned only of some clashes. Use *-h*, and *--home-shm* for named semaphores.
-|  Asks a name server on loopback
-:  Away, the node's own name server answers, if it has one.
-|  Sends datagrams to localhost without *connect*(2)
-:  Away, those of *sendmsg*(2), as in Node.js, may reach the node's own server, or fail for a unix socket. If you have
-   chosen the job's node, the same holds for *sendto*(2) after 100 datagrams in a minute.
+|  Connects a UDP socket to localhost before its server has started
+:  Away, the datagrams of that socket stay on the node.
 |  Takes turns with other jobs at one pipe or terminal
 :  Lines can mix (LOCKS in *mosix-consistency*(7)). Append to a file instead.
 |  Listens without *--net*, and leaves home
@@ -279,6 +279,7 @@ A refused move does not affect the job. The refusal names the obstacle and its r
 most obstacles beforehand. These are the common ones:
 
 - a connection to another machine, unless the job has *--net*;
+- a UDP socket that is connected to a server on home's loopback;
 - a device, or an inherited descriptor that cannot travel (DESCRIPTORS in *mosix-run*(1));
 - a named pipe, a deleted file or a writable mapping that another program uses too;
 - a POSIX write lock, as of *lockf*(3), on a file that another program uses too (LOCKS in *mosix-consistency*(7));

@@ -50,7 +50,9 @@ static void check_socket(struct look *l, struct holding *h, const char *info)
 	/* criu would reopen its file by name, unchecked. */
 	if (strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n"))
 		look_report(l, RESOURCE_FD_IN_FLIGHT, h, NULL);
-	if (look_wants(l, RESOURCE_NAME_LOOKUP) && name_service_is_awaited(h->pid, h->number))
+	if (look_wants(l, RESOURCE_NAME_LOOKUP) &&
+	    (name_service_is_awaited(h->pid, h->number) ||
+	     (is_internet && !l->job->has_network && name_service_is_query(fd))))
 		look_report(l, RESOURCE_NAME_LOOKUP, h, NULL);
 	/* sockets.c finds the connections of a job that shares its node's network. */
 	if (is_internet && l->job->has_network)

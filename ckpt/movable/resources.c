@@ -243,6 +243,9 @@ static const struct {
 	[RESOURCE_UDP_INPUT] = {ALWAYS(REFUSES),
 		"{process} has unread datagrams on a UDP socket (descriptor {fd}): try "
 		"again" NET_ADVICE},
+	[RESOURCE_UDP_AT_HOME] = {FOR(REFUSES, 0, REFUSES, REFUSES),
+		"{process} sends datagrams to {detail} (descriptor {fd}), which means another "
+		"server on each node: close that socket."},
 	[RESOURCE_UDP_CORK] = {ALWAYS(REFUSES),
 		"{process} has a UDP socket with the option UDP_CORK (descriptor {fd}): try "
 		"again when that is off."},

@@ -22,6 +22,7 @@
 #include "ckpt/movable/ends.h"
 #include "ckpt/process/family_helpers.h"
 #include "ckpt/sockets/inner_connections.h"
+#include "ckpt/sockets/listening.h"
 #include "ckpt/sockets/name_service.h"
 #include "ckpt/sockets/named_sockets.h"
 #include "ckpt/sockets/unread_input.h"
@@ -152,13 +153,36 @@ static bool has_input(int fd)
 	return fd_poll(fd, POLLIN, 0) & POLLIN;
 }
 
+/* The tether holds no datagram of a connected socket. */
+static void check_udp_peer(const struct scan *scan, const struct end *e, int fd)
+{
+	const struct movable_job *job = scan->look->job;
+	struct service server = {.kind = SERVICE_UDP};
+	enum service_owner owner;
+	union socket_address a = {};
+	struct in6_addr ip;
+	char text[64];
+
+	if (!job->is_at_home || getpeername(fd, &a.sa, &(socklen_t){sizeof(a)}) < 0)
+		return;
+	ip = socket_address_ip(&a);
+	server.number = ntohs(a.in.sin_port);
+	owner = address_is_loopback(&ip) ? listening_owner(&server, job->cgroup) : SERVICE_ABSENT;
+	address_text(&a, text, sizeof(text));
+	if (owner != SERVICE_ABSENT && owner != SERVICE_OF_JOB)
+		note(scan, RESOURCE_UDP_AT_HOME, e, text);
+}
+
 /* Refuses a socket with unread datagrams, because criu does not save them. */
 static void check_udp(struct scan *scan, const struct end *e, int fd)
 {
+	if (name_service_is_query(fd))
+		return;
 	if (has_input(fd))
 		note(scan, RESOURCE_UDP_INPUT, e, NULL);
 	else
 		check_bound(scan, e, fd, "UDP");
+	check_udp_peer(scan, e, fd);
 }
 
 static void check_ip(struct scan *scan, const struct end *e, int fd)

@@ -2,6 +2,8 @@
 /* Compares the job's descriptors with the node's lists of sockets; see listening.h. */
 #include "ckpt/sockets/listening.h"
 
+#include <glob.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -221,12 +223,37 @@ static bool has_address(const struct service *what)
 		      : bind(fd, (struct sockaddr *)&v6, sizeof(v6))) == 0;
 }
 
+static bool holds_socket(const char *cgroup, uint32_t inode)
+{
+	_cleanup_snapshot_ struct snapshot *job = snapshot_take(cgroup);
+	char name[32];
+
+	snprintf(name, sizeof(name), "socket:[%u]", inode);
+	for (struct holding *h = nullptr; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
+		if (holding_is(h, name))
+			return true;
+	return false;
+}
+
+static bool has_sibling_with(const char *cgroup, uint32_t inode)
+{
+	const char *name = basename(cgroup);
+	_cleanup_(globfree) glob_t siblings = {};
+	char pattern[PATH_MAX];
+
+	snprintf(pattern, sizeof(pattern), "%.*s.*", (int)(strchrnul(name, '.') - cgroup), cgroup);
+	if (glob(pattern, GLOB_ONLYDIR | GLOB_NOSORT, nullptr, &siblings) != 0)
+		return false;
+	for (size_t i = 0; i < siblings.gl_pathc; i++)
+		if (holds_socket(siblings.gl_pathv[i], inode))
+			return true;
+	return false;
+}
+
 enum service_owner listening_owner(const struct service *what, const char *cgroup)
 {
 	struct search s = {.wanted = what};
-	_cleanup_snapshot_ struct snapshot *job = NULL;
 	_cleanup_fd_ int diag = -1;
-	bool is_own;
 
 	if (what->kind == SERVICE_ADDRESS)
 		return has_address(what) ? SERVICE_OF_NODE : SERVICE_ABSENT;
@@ -239,9 +266,8 @@ enum service_owner listening_owner(const struct service *what, const char *cgrou
 	}
 	if (!s.found_inode)
 		return SERVICE_ABSENT;
-	job = cgroup ? snapshot_take(cgroup) : NULL;
-	list_sockets_of_job(&s, job);
-	is_own = s.count && find_holder(&s, s.found_inode);
-	free(s.list);
-	return is_own ? SERVICE_OF_JOB : SERVICE_OF_NODE;
+	if (cgroup && holds_socket(cgroup, s.found_inode))
+		return SERVICE_OF_JOB;
+	return cgroup && has_sibling_with(cgroup, s.found_inode) ? SERVICE_OF_SIBLING
+								 : SERVICE_OF_NODE;
 }

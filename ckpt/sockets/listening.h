@@ -43,9 +43,17 @@ struct service {
 	size_t name_len;
 };
 
-enum service_owner { SERVICE_ABSENT, SERVICE_OF_NODE, SERVICE_OF_JOB };
+enum service_owner {
+	SERVICE_ABSENT,
+	SERVICE_OF_NODE,
+	SERVICE_OF_JOB,
+	SERVICE_OF_SIBLING, /* another job of the same home */
+};
 
-/* Looks for @what in the caller's network namespace. @cgroup is that of the job, or NULL. */
+/*
+ * Looks for @what in the caller's network namespace. @cgroup is that of the job, whose name begins
+ * with its home and a dot; or NULL.
+ */
 enum service_owner listening_owner(const struct service *what, const char *cgroup);
 
 #endif

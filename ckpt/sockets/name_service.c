@@ -18,6 +18,7 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
+#include "common/net/interface.h"
 #include "common/word_list.h"
 
 /* How long to wait for the services to close their ends. They hardly ever need a millisecond. */
@@ -49,6 +50,11 @@ bool name_service_is_guest(int fd)
 	struct sockaddr_un a = {0};
 
 	return get_unix_peer(fd, &a) && is_guest_socket(a.sun_path);
+}
+
+bool name_service_is_query(int fd)
+{
+	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_DGRAM && netns_is_other(fd);
 }
 
 bool name_service_is_connection(int fd)

@@ -18,6 +18,8 @@
 
 /* True if the socket @fd is connected to the guest's name service. */
 bool name_service_is_guest(int fd);
+/* True if a job without its own network has got @fd for DNS queries from its guest. */
+bool name_service_is_query(int fd);
 /* True if the socket @fd is connected to any name service. */
 bool name_service_is_connection(int fd);
 /*

@@ -223,3 +223,18 @@ int interface_remove(unsigned int index)
 
 	return netlink_route_request(netlink_message(RTM_DELLINK, 0, &h, sizeof(h)));
 }
+
+static uint64_t namespace_of(int fd)
+{
+	uint64_t cookie = 0;
+
+	(void)getsockopt(fd, SOL_SOCKET, SO_NETNS_COOKIE, &cookie, &(socklen_t){sizeof(cookie)});
+	return cookie;
+}
+
+bool netns_is_other(int fd)
+{
+	_cleanup_fd_ int own = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	return own >= 0 && namespace_of(fd) && namespace_of(fd) != namespace_of(own);
+}

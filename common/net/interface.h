@@ -23,6 +23,8 @@ struct nl_msg;
 int netns_enter(int ns);
 /* Returns to the namespace *@former and closes it, unless it is negative. For _cleanup_(). */
 void netns_leave(int *former);
+/* True if the socket @fd is not of the caller's network namespace. */
+bool netns_is_other(int fd);
 
 /* Sets a value in /proc/sys/net, such as "ipv4/ip_forward". */
 int net_setting_write(const char *name, const char *value);

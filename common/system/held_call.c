@@ -3,8 +3,10 @@
 #include "common/system/held_call.h"
 
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "common/array.h"
@@ -53,6 +55,20 @@ struct held_fd_name held_call_fd_name(const struct held_call *call, uint64_t fd)
 	struct held_fd_name name = {""};
 
 	(void)!readlink(proc_path(call->tid, "fd/%u", (uint32_t)fd).s, name.s, sizeof(name.s) - 1);
+	return name;
+}
+
+/* The attributes of any other file could block. */
+struct held_fd_name held_call_protocol(const struct held_call *call)
+{
+	_cleanup_fd_ int fd =
+		open(proc_path(call->tid, "fd/%u", (uint32_t)call->args[0]).s, O_PATH | O_CLOEXEC);
+	struct held_fd_name name = {""};
+	char kind[sizeof("socket:")] = "";
+
+	if (fd >= 0 && readlink(fd_link(fd).s, kind, sizeof(kind) - 1) > 0 &&
+	    !strcmp(kind, "socket:"))
+		(void)getxattr(fd_link(fd).s, "system.sockprotoname", name.s, sizeof(name.s) - 1);
 	return name;
 }
 

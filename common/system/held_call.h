@@ -28,6 +28,8 @@ struct held_fd_name {
 
 /* Returns the start of the name that /proc has for one of its descriptors, or "". */
 struct held_fd_name held_call_fd_name(const struct held_call *call, uint64_t fd);
+/* Returns the protocol of its first argument, such as "TCPv6" or "UNIX-STREAM"; or "". */
+struct held_fd_name held_call_protocol(const struct held_call *call);
 /* True if its first argument is a descriptor with O_NONBLOCK. */
 bool held_call_is_nonblocking(const struct held_call *call);
 

@@ -24,7 +24,7 @@ void jobs_cgroup_done(void);
 
 /*
  * Call it before a copy starts. It remakes a group that is gone, and if @is_unused it also moves
- * the group to its best place. Returns 1 if the group is new, 0 if not, or a negative errno.
+ * the group to its best place. Returns a negative errno if that fails.
  */
 int jobs_cgroup_prepare(bool is_unused, struct err *e);
 

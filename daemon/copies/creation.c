@@ -30,7 +30,6 @@
 #include "daemon/copies/need.h"
 #include "daemon/copies/own_nfs.h"
 #include "daemon/copies/scratch.h"
-#include "daemon/copies/stray_datagrams.h"
 #include "daemon/journal.pb-c.h"
 #include "job/container/home_mounts.h"
 #include "job/container/job_spec.h"
@@ -317,8 +316,6 @@ int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint3
 		r = jobs_cgroup_prepare(copies_count(d) == 0, e);
 	if (r < 0)
 		return r;
-	if (r > 0)
-		stray_datagrams_watch();
 	/* Home may have refused the late writes of a lost copy, after that had gone. */
 	if (!has_copy_of(d, job))
 		lost_writes_forget(job);

@@ -25,7 +25,6 @@
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/scratch.h"
-#include "daemon/copies/stray_datagrams.h"
 
 #define SWEEP_SECONDS 0.02
 /* Time to reconnect. A guest that is known to be alive gets longer: the machine may be busy. */
@@ -51,7 +50,6 @@ void copy_report_exited(struct copy *c)
 	const uint32_t home = jobid_home(c->key.job);
 	Mosix__Load load = MOSIX__LOAD__INIT;
 
-	stray_datagrams_report(c->d);
 	mfs_notices_send(c->d);
 	advertised_load_fill(c->d, home, &load);
 	msg_free(steal_ptr(c->exit_report->load)); /* never trust a load from a guest */

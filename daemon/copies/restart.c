@@ -26,7 +26,6 @@
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/need.h"
 #include "daemon/copies/scratch.h"
-#include "daemon/copies/stray_datagrams.h"
 #include "daemon/journal.pb-c.h"
 #include "daemon/sample/tcp_bytes.h"
 
@@ -155,7 +154,6 @@ int copies_new(struct mosixd *d, struct err *e)
 		r = recover_cgroups(d, "", 0);
 	if (r < 0)
 		return err_sys(e, r, "Cannot recover the copies of jobs on this node");
-	stray_datagrams_watch();
 	scratch_sweep(d);
 	return guest_socket_new(d, e);
 }

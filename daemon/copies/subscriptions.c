@@ -9,7 +9,6 @@
 #include "daemon/copies/copies_priv.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/mount_news.h"
-#include "daemon/copies/stray_datagrams.h"
 
 static void on_connection(struct mosixd *d, const struct preamble *p, int *fd)
 {
@@ -27,7 +26,6 @@ static void on_link_up(struct node *n)
 
 static void on_sampled(struct mosixd *d)
 {
-	stray_datagrams_report(d);
 	mfs_notices_send(d);
 	mfs_notices_pull(d);
 	copies_log_usage(d);

@@ -66,8 +66,6 @@ struct job_pull {
 	int64_t spreads_from_ms;       /* see pull_to_spread() */
 	uint8_t spreads;
 	struct time_budget searches; /* for the servers that it asks for */
-	uint8_t missed_searches;     /* that have not waited for the budget */
-	uint32_t missed_gen;         /* the last copy of whose stray datagrams the user was told */
 };
 
 /* daemon/queue/ keeps this state for a job of the queue, and for one with a time limit. */

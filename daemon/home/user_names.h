@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Has a mosix-names process answer the lookups of users and groups that this home's jobs make
- * (job/guest/user_names.h). Jobs with the same user and groups share one process, which ends when
+ * Has a mosix-names process answer the lookups that this home's jobs make (job/guest/user_names.h,
+ * job/names/dns.h). Jobs with the same user and groups share one process, which ends when
  * it is idle. Home remembers no lookup and may drop any, because the guest repeats it.
  */
 #ifndef MOSIX_DAEMON_HOME_USER_NAMES_H

@@ -2,7 +2,7 @@
 /*
  * Brings a job home when its tether (doc/tether.md) holds a call that needs home. The guest repeats
  * its request twice a second, so home may ignore one, and forget all in a restart. If the job
- * cannot come, home tells the user and lets the call go on where the job is.
+ * cannot come, home tells the user, and the call fails or goes on where the job is.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -35,7 +35,6 @@
 /* Searches for servers take at most these fractions of the daemon's time. */
 #define ALL_JOBS_SHARE 5
 #define ONE_JOB_SHARE 20
-#define MISSED_SEARCHES_MAX 32 /* beyond those shares, since nobody repeats such a report */
 
 static bool is_to_spread(const struct job *j)
 {
@@ -49,13 +48,18 @@ bool pull_needs_room(const struct job *j)
 
 static void warn_of_staying(struct job *j, const char *why)
 {
+	const char *node = node_title(j->d, j->copy.node);
 	struct err e;
 
-	err_set(&e, 0,
-		j->pull.waits
-			? "%s; it waits on %s, because it cannot move: %s"
-			: "%s, but does so on %s and not at home, because it cannot move there: %s",
-		j->pull.why, node_title(j->d, j->copy.node), why);
+	if (j->pull.cause == PULL_SERVER && !j->pull.waits)
+		err_set(&e, 0, "%s, but that fails on %s, because it cannot move home: %s",
+			j->pull.why, node, why);
+	else
+		err_set(&e, 0,
+			j->pull.waits ? "%s; it waits on %s, because it cannot move: %s"
+				      : "%s, but does so on %s and not at home, because it cannot "
+					"move there: %s",
+			j->pull.why, node, why);
 	log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
 	deputy_send_notice(j, e.text);
 }
@@ -129,11 +133,8 @@ static int find_service(struct job *j, const Mosix__Pull *m)
 	/* That listener only leads back to the job, which has just closed its own. */
 	if (s.kind == SERVICE_TCP && forwarded_ports_has(j, s.number))
 		return 0;
-	if (time_budget_wait(&all_jobs) || time_budget_wait(&j->pull.searches)) {
-		if (!m->missed || j->pull.missed_searches == MISSED_SEARCHES_MAX)
-			return -EAGAIN;
-		j->pull.missed_searches++;
-	}
+	if (time_budget_wait(&all_jobs) || time_budget_wait(&j->pull.searches))
+		return -EAGAIN;
 	if (m->name.len)
 		memcpy(s.name, m->name.data, m->name.len);
 	found = listening_owner(&s, NULL) != SERVICE_ABSENT;
@@ -183,27 +184,6 @@ void pull_to_spread(struct job *j)
 	start_pull(j, &m);
 }
 
-/* See daemon/copies/stray_datagrams.h. */
-static void on_missed(struct job *j, const Mosix__Pull *m)
-{
-	struct err e;
-
-	if (!j->spec->tethered || j->spec->network || j->spec->resident || declines(j) ||
-	    find_service(j, m) <= 0)
-		return;
-	err_set(&e, 0,
-		"datagrams for UDP port %u of localhost have gone to %s, and not to the server at "
-		"home; mosix-run -h keeps a job at home",
-		m->number, node_title(j->d, j->copy.node));
-	if (j->pull.missed_gen != m->gen) {
-		log_warn("Job %s: %s", jobid_str(j->id).s, e.text);
-		deputy_send_notice(j, e.text);
-	}
-	j->pull.missed_gen = m->gen;
-	if (!m->ended && !job_is_moving(j) && !j->move.queued)
-		start_pull(j, m);
-}
-
 int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 {
 	struct job *j = jobs_find(d, m->job);
@@ -214,22 +194,15 @@ int moves_on_pull(struct mosixd *d, uint32_t from, Mosix__Pull *m)
 		return -EPROTO;
 	if (!j || j->copy.node != from || j->copy.gen != m->gen || from == d->config.self)
 		return 0;
-	if (m->missed) {
-		on_missed(j, m);
+	found = m->cause == PULL_LISTENS && clock_ms() < j->pull.listens_away_until_ms
+			? 0
+			: find_service(j, m);
+	if (found > 0 && !job_is_moving(j) && !j->move.queued &&
+	    (!declines(j) || (m->waits && clock_ms() >= j->pull.retries_at_ms)))
+		start_pull(j, m);
+	if (found < 0 || (found && !declines(j)))
 		return 0;
-	}
-	if (declines(j))
-		found = m->waits && clock_ms() >= j->pull.retries_at_ms;
-	else if (m->cause == PULL_LISTENS && clock_ms() < j->pull.listens_away_until_ms)
-		found = 0;
-	else
-		found = find_service(j, m);
-	if (found) {
-		if (found > 0 && !job_is_moving(j) && !j->move.queued)
-			start_pull(j, m);
-		if (!declines(j))
-			return 0;
-	}
+	m->has_stays = m->stays = found;
 	(void)node_send(d, from, MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &m->base);
 	return 0;
 }

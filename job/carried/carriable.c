@@ -17,6 +17,7 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/net/interface.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "job/carried/private_net.h"
@@ -127,8 +128,10 @@ static enum carried_mode judge_socket(struct search *s, struct holding *h, uint6
 	const bool is_connection = is_known && f.state == SOCKET_CONNECTED;
 
 	if (s->scope == CARRIABLE_STAND_INS)
-		return fd >= 0 && private_net_has(fd) && f.state != SOCKET_ENDED ? CARRIED_OWN
-										 : STAYS_IN_JOB;
+		return fd >= 0 && netns_is_other(fd) && !name_service_is_query(fd) &&
+				       f.state != SOCKET_ENDED
+			       ? CARRIED_OWN
+			       : STAYS_IN_JOB;
 	if (s->scope == CARRIABLE_CONNECTIONS) {
 		s->listens |= socket_get_int(fd, SOL_SOCKET, SO_ACCEPTCONN) == 1;
 		return is_connection && !s->listens && judge_connection(s, fd, &f, inode) &&

@@ -93,30 +93,15 @@ int private_net_enter(const struct private_net *n)
 	return netns_enter(n->namespace);
 }
 
-int private_net_socket(const struct private_net *n, int family)
+int private_net_socket(const struct private_net *n, int family, int type)
 {
 	_cleanup_(netns_leave) int former = private_net_enter(n);
 	int fd;
 
 	if (former < 0)
 		return former;
-	fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	fd = socket(family, type | SOCK_CLOEXEC, 0);
 	return fd < 0 ? -errno : fd;
-}
-
-static uint64_t namespace_of(int fd)
-{
-	uint64_t cookie = 0;
-
-	(void)getsockopt(fd, SOL_SOCKET, SO_NETNS_COOKIE, &cookie, &(socklen_t){sizeof(cookie)});
-	return cookie;
-}
-
-bool private_net_has(int fd)
-{
-	_cleanup_fd_ int own = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	return own >= 0 && namespace_of(fd) && namespace_of(fd) != namespace_of(own);
 }
 
 static int take_unix(void *arg, const struct sock_diag_report *report)

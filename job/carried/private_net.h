@@ -20,11 +20,8 @@ void private_net_unref(struct private_net *n);
 
 /* As netns_enter(). */
 int private_net_enter(const struct private_net *n);
-/* Returns a non-blocking stream socket, or a negative errno. */
-int private_net_socket(const struct private_net *n, int family);
-
-/* True if the socket @fd is not of the caller's network namespace. */
-bool private_net_has(int fd);
+/* Returns a socket, or a negative errno. */
+int private_net_socket(const struct private_net *n, int family, int type);
 
 struct socket_sight {
 	uint32_t inode; /* 0 before it is accepted, and after its close */

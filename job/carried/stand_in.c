@@ -66,7 +66,8 @@ static int bind_in_empty_root(void *arg)
 /* Returns a socket with this name, or a negative errno. *@ret_file gets a place of its path. */
 static int open_named(const struct stand_in *s, const struct socket_name *name, int *ret_file)
 {
-	_cleanup_fd_ int fd = private_net_socket(s->net, name->any.sa_family);
+	_cleanup_fd_ int fd =
+		private_net_socket(s->net, name->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK);
 
 	if (fd < 0 || fchown(fd, s->owner.uid, s->owner.gid) < 0)
 		return fd < 0 ? fd : -errno;
@@ -251,7 +252,7 @@ int stand_in_dial(struct stand_in *s, const struct stand_in *listener, const str
 int stand_in_listen(struct stand_in *s, int job_end)
 {
 	/* The job may have put any file under that number, even one whose server hangs. */
-	const bool is_ours = private_net_has(job_end) && inode_of(job_end) == s->inode;
+	const bool is_ours = netns_is_other(job_end) && inode_of(job_end) == s->inode;
 	const int r = is_ours ? listen_as_owner(s, job_end) : -EBADF;
 
 	if (r == 0)

@@ -141,7 +141,10 @@ static void on_lease(struct guest *g, void *m)
 
 static void on_name(struct guest *g, void *m)
 {
-	user_names_on_reply(g->names, m);
+	if (((const Mosix__NameLookup *)m)->is_dns)
+		tether_on_name_reply(g->tether, m);
+	else
+		user_names_on_reply(g->names, m);
 }
 
 static void on_pull_declined(struct guest *g, void *m)

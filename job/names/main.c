@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-names answers the lookups of one user's jobs at their home, with that user's rights
- * (daemon/home/user_names.h). Each lookup has a thread, so that a slow one delays no other. The
- * process ends when mosixd closes descriptor 3.
+ * (daemon/home/user_names.h, dns.h). Each lookup has a thread, so that a slow one delays no other.
+ * The process ends when mosixd closes descriptor 3.
  */
 #include <argp.h>
 #include <grp.h>
@@ -16,6 +16,7 @@
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/version.h"
+#include "job/names/dns.h"
 #include "job/names/nscd.h"
 #include "proto/mosix.pb-c.h"
 
@@ -33,7 +34,9 @@ static void *answer_lookup(void *arg)
 	struct packer p = {0};
 	struct nscd_request q;
 
-	if (nscd_parse(reply.data.data, reply.data.len, &q) == 0)
+	if (reply.is_dns)
+		p.failed = !dns_ask(reply.data.data, reply.data.len, &p) || p.failed;
+	else if (nscd_parse(reply.data.data, reply.data.len, &q) == 0)
 		nscd_answer(&q, &p);
 	reply.data = (ProtobufCBinaryData){p.len, p.data};
 	pthread_mutex_lock(&lock);
@@ -55,7 +58,8 @@ static Mosix__NameLookup **find_slot(const Mosix__NameLookup *m)
 
 		if (!other)
 			slot = &running[i];
-		else if (other->job == m->job && other->gen == m->gen && other->serial == m->serial)
+		else if (other->job == m->job && other->gen == m->gen &&
+			 other->serial == m->serial && other->is_dns == m->is_dns)
 			return NULL;
 	}
 	return slot;
@@ -107,8 +111,8 @@ const char *argp_program_version = "mosix-names " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {
-	static const struct argp argp = {
-		.doc = "Looks up users and groups for MOSIX jobs. Started by mosixd, not by hand."};
+	static const struct argp argp = {.doc = "Looks up users, groups and hosts for MOSIX jobs. "
+						"Started by mosixd, not by hand."};
 	static struct chan *input;
 	struct chan_frame f;
 

@@ -189,13 +189,24 @@ whose_service() {
 	done
 	assert_eq "$(script <<-'SH'
 		ask='socat -u TCP4:localhost:7106 -'
-		$job -n n2 $ask; $job -r n3 $ask
+		$job -n n2 $ask; $job -r n3 $ask 2>&1 | grep -m 1 -o 'No route to host'; $job --resident -n n3 $ask
 		$job -n n1 sh -c "$waits; $ask" & await ready; move $! n4; : >go; wait $!
 		rm ready go; placed "$ask"; : >go; wait $!
+		rm /run/mosix-fail/job.carries; $job -r n3 $ask
 	SH
-	)" $'n2\nn3\nn4\nn1'
+	)" $'n1\nNo route to host\nn3\nn1\nn1\nn1'
 }
-try "a node's own service answers only the jobs that their user has put there" whose_service
+try "a node's own service answers only resident jobs" whose_service
+
+sibling() {
+	assert_eq "$(script <<-'SH'
+		$job -n n2 socat -d -d -U TCP4-LISTEN:7119,bind=127.0.0.1,reuseaddr EXEC:'echo sibling' 2>log &
+		until grep -qs listening log; do sleep 0.02; done
+		$job -r n2 socat -u TCP4:localhost:7119 -
+	SH
+	)" sibling
+}
+try "but a server that the user has put there answers that home's other jobs" sibling
 
 listens_at_home() {
 	assert_match "$(script <<-'SH'
@@ -221,12 +232,12 @@ try "tmux on another node finds the server at home" finds_tmux
 cannot_come() {
 	assert_match "$(script <<-'SH'
 		serve TCP4-LISTEN:7108,reuseaddr 'echo home'
-		$job -r n2 sh -c "socat -u TCP4:localhost:7108 - 2>/dev/null || echo refused; $waits" >out &
+		$job -r n2 sh -c "socat -u TCP4:localhost:7108 - 2>&1 | grep -m 1 -o 'No route to host'; $waits" >out &
 		await ready; mosixctl explain $! >>why; : >go; wait $!; cat out why
 	SH
-	)" 'connects to TCP port 7108 of localhost, but does so on .*n2.* and not at home, because.*refused.*could not come home'
+	)" 'connects to TCP port 7108 of localhost, but that fails on .*n2.*, because it cannot move home.*No route.*could not come home'
 }
-try "the user is told if the job cannot come home" cannot_come
+try "the call fails if the job cannot come home, and the user is told" cannot_come
 
 all_drained() {
 	assert_match "$(script <<-'SH'
@@ -263,20 +274,29 @@ threads_and_moves() {
 }
 try "each thread has the tether after moves, and only once" threads_and_moves
 
-unheld_datagrams() { # SERVER FAMILY ADDRESS
-	local told='mosix-run: datagrams for UDP port 7141 of localhost have gone to n2[^;]*; mosix-run -h keeps a job at home'
-	assert_match "$(script <<-SH
-		serve $1:7141 'cat >go'
-		send='import os, time; from socket import *; send = lambda port: socket($2, SOCK_DGRAM).sendmsg([b"x"], [], 0, ("$3", port))'
-		\$job -n n2 python3 -c "\$send; send(7142); print('no server')"
-		\$job -n n2 python3 -c "\$send; send(7141)"
-		\$job -n n2 python3 -c "\$send
-		while not os.path.exists('go'): send(7141); time.sleep(0.05)"; echo arrived
+messages() { # SERVER CLIENT
+	assert_eq "$(script <<-SH
+		\$alice socat -d -d -u $1 CREATE:got 2>log & until grep -qs starting log; do sleep 0.02; done
+		send='from socket import *; send = lambda family, to: socket(family, SOCK_DGRAM).sendmsg([b"x"], [], 0, to)'
+		\$job -r n2 python3 -c "\$send; send(AF_INET, ('127.0.0.1', 7142)); print('no server')"
+		\$job -n n2 python3 -c "\$send; send($2)"
+		until [ -s got ]; do sleep 0.02; done; cat got
 	SH
-	)" "^no server(.$told){2}.arrived\$"
+	)" $'no server\nx'
 }
-try "the user learns that sendmsg() has missed home, and the job comes" unheld_datagrams UDP4-RECVFROM AF_INET 127.0.0.1
-try "also with IPv6" unheld_datagrams UDP6-RECVFROM AF_INET6 ::1
+try "the first datagram of a sendmsg() reaches home" messages UDP4-RECV:7141 "AF_INET, ('127.0.0.1', 7141)"
+try "also with IPv6" messages UDP6-RECV:7141 "AF_INET6, ('::1', 7141)"
+try "and at a unix socket" messages UNIX-RECV:log.socket "AF_UNIX, 'log.socket'"
+
+connected_datagrams() {
+	assert_match "$(script <<-'SH'
+		serve UDP4-RECVFROM:7143 'cat'
+		$job -n n1 bash -c "exec 3>/dev/udp/127.0.0.1/7143; $waits" &
+		await ready; mosixctl migrate $! n2 || true; : >go; wait $!
+	SH
+	)" 'sends datagrams to 127.0.0.1:7143'
+}
+try "a job stays at home while its socket is connected to a UDP server there" connected_datagrams
 
 survives() { # FAIL-POINT NODE [ACTION]
 	lab sh "$2" sh -c "install -m 777 -d /run/mosix-fail; echo ${3:-kill} >/run/mosix-fail/$1"

@@ -13,6 +13,7 @@
 #include "ckpt/process/carried_file.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/interface.h"
 #include "common/number.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
@@ -119,8 +120,8 @@ static int remove_decoy(void *call)
 {
 	const int fd = socket_request_copy_fd(call);
 
-	return fd < 0 || !private_net_has(fd) || accept4(fd, NULL, NULL, SOCK_CLOEXEC) < 0 ? -EIO
-											   : 0;
+	return fd < 0 || !netns_is_other(fd) || accept4(fd, NULL, NULL, SOCK_CLOEXEC) < 0 ? -EIO
+											  : 0;
 }
 
 static uint64_t cpu_ticks(pid_t tid)
@@ -263,18 +264,26 @@ static int start_listening(const struct socket_calls *s, const struct errand *e)
 	return l && fd >= 0 ? stand_in_listen(&l->stand_in, fd) : -EBADF;
 }
 
+int socket_call_replace(const struct socket_call *call, int fd, bool closes_on_exec)
+{
+	struct seccomp_notif_addfd order = {.id = call->id,
+					    .flags = SECCOMP_ADDFD_FLAG_SETFD,
+					    .srcfd = (uint32_t)fd,
+					    .newfd = (uint32_t)call->what->args[0],
+					    .newfd_flags = closes_on_exec ? O_CLOEXEC : 0};
+
+	return TEMP_FAILURE_RETRY(ioctl(call->listener, SECCOMP_IOCTL_NOTIF_ADDFD, &order)) < 0
+		       ? -errno
+		       : 0;
+}
+
 static int replace_socket(const struct errand *e, const struct socket_call *call)
 {
 	const struct socket_facts *f = &call->request->call.socket;
-	struct seccomp_notif_addfd order = {.id = call->id,
-					    .flags = SECCOMP_ADDFD_FLAG_SETFD,
-					    .srcfd = (uint32_t)e->result,
-					    .newfd = (uint32_t)call->what->args[0],
-					    .newfd_flags =
-						    call->request->closes_on_exec ? O_CLOEXEC : 0};
+	const int r = socket_call_replace(call, e->result, call->request->closes_on_exec);
 
-	if (TEMP_FAILURE_RETRY(ioctl(call->listener, SECCOMP_IOCTL_NOTIF_ADDFD, &order)) < 0)
-		return errno == ENOENT || errno == ESRCH ? SOCKET_CALL_WAITS : -errno;
+	if (r < 0)
+		return r == -ENOENT || r == -ESRCH ? SOCKET_CALL_WAITS : r;
 	return e->what.number == SYS_connect && f->family != AF_UNIX && f->is_nonblocking
 		       ? -EINPROGRESS
 		       : 0;

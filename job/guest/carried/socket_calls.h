@@ -31,6 +31,9 @@ enum {
 	SOCKET_CALL_FINDS_NO_ROOM, /* in the server's queue; it should wait at home, or try again */
 };
 
+/* Puts @fd in the place of the call's first argument. Returns 0 or a negative errno. */
+int socket_call_replace(const struct socket_call *call, int fd, bool closes_on_exec);
+
 struct socket_calls *socket_calls_new(struct carried *carried, struct lane *lane);
 /* Takes the call as far as it can go now. The job must be running. */
 int socket_calls_advance(struct socket_calls *s, const struct socket_call *call);

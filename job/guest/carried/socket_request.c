@@ -11,6 +11,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/interface.h"
 #include "common/number.h"
 #include "job/carried/private_net.h"
 #include "job/watcher/likeness.h"
@@ -31,19 +32,21 @@ bool socket_request_begin(struct socket_request *ret, const struct held_call *ca
 {
 	_cleanup_fd_ int fd = socket_request_copy_fd(call);
 
-	ret->is_stand_in = fd >= 0 && private_net_has(fd);
+	ret->is_stand_in = fd >= 0 && netns_is_other(fd);
 	return fd >= 0 && socket_facts_read(fd, &ret->call.socket);
 }
 
-static bool is_only_reference(const struct job_copy *c, const char *name, bool *ret_closes_on_exec)
+bool socket_request_is_sole(const struct job_copy *c, const struct held_call *call,
+			    bool *ret_closes_on_exec)
 {
 	_cleanup_snapshot_ struct snapshot *s = snapshot_take(c->cgroup);
+	const struct held_fd_name name = held_call_fd_name(call, call->args[0]);
 	unsigned int references = 0;
 	char watched[32];
 
-	snprintf(watched, sizeof(watched), " ino:%x ", (uint32_t)number_after(name, "[", 10));
+	snprintf(watched, sizeof(watched), " ino:%x ", (uint32_t)number_after(name.s, "[", 10));
 	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR, &h);) {
-		const bool is_same = holding_is(h, name);
+		const bool is_same = holding_is(h, name.s);
 		const char *info =
 			is_same || holding_is(h, "anon_inode:[eventpoll]") ? holding_info(h) : NULL;
 
@@ -64,7 +67,7 @@ void socket_request_complete(struct socket_request *r, const struct job_copy *c,
 	if (readlink(proc_path(call->tid, "fd/%d", (int)call->args[0]).s, name, sizeof(name) - 1) <
 		    0 ||
 	    !likeness_has_same_rights(call->tid, c->init, c->spec->uid) ||
-	    (call->number != SYS_listen && !is_only_reference(c, name, &r->closes_on_exec)))
+	    (call->number != SYS_listen && !socket_request_is_sole(c, call, &r->closes_on_exec)))
 		return;
 	to->address.len = (uint32_t)MIN(len, sizeof(to->address.local));
 	memcpy(to->address.text, address, to->address.len);

@@ -18,10 +18,10 @@ int socket_request_copy_fd(const struct held_call *call);
 
 /* Looks at the socket of a connect(), bind() or listen(). Returns false for an unknown kind. */
 bool socket_request_begin(struct socket_request *ret, const struct held_call *call);
-/*
- * Sets r->inode if the deputy can make the call, with the @len bytes of @address. A stand-in will
- * replace the descriptor, so nothing else may refer to the socket.
- */
+/* True if only the call's descriptor refers to its socket, so that another can take its place. */
+bool socket_request_is_sole(const struct job_copy *c, const struct held_call *call,
+			    bool *ret_closes_on_exec);
+/* Sets r->inode if the deputy can make the call, with the @len bytes of @address. */
 void socket_request_complete(struct socket_request *r, const struct job_copy *c,
 			     const struct held_call *call, const void *address, size_t len);
 

@@ -73,12 +73,14 @@ static const struct sock_filter hasty_opens[] = {
 	HOLD_HASTY_OPEN(SYS_openat, args[2]),
 };
 
+/* A filter sees neither the address of a message, nor what it carries. */
+static const struct sock_filter messages[] = {
+	SKIP(BPF_JEQ, SYS_sendmsg, 0, 2),  LOAD(args[2]), SKIP(BPF_JSET, TETHER_UNHELD_SEND, 2, 1),
+	SKIP(BPF_JEQ, SYS_sendmmsg, 0, 1), HOLD,          LOAD(nr),
+};
+
 /* A stand-in (job/carried/stand_in.h) carries no descriptors, credentials or urgent data. */
 static const struct sock_filter stand_ins[] = {
-	SKIP(BPF_JEQ, SYS_sendmsg, 0, 2),
-	LOAD(args[2]),
-	SKIP(BPF_JSET, TETHER_UNHELD_SEND, 16, 15),
-	SKIP(BPF_JEQ, SYS_sendmmsg, 14, 0),
 	SKIP(BPF_JEQ, SYS_sendto, 0, 2),
 	LOAD(args[3]),
 	SKIP(BPF_JSET, MSG_OOB, 11, 12),
@@ -322,6 +324,11 @@ static size_t append_stat_calls(const struct stat_view *v, struct sock_filter *t
 	return count;
 }
 
+bool tether_filter_holds_sockets(const struct job_copy *c)
+{
+	return !job_copy_is_at_home(c) && !c->spec->network && !c->spec->resident;
+}
+
 unsigned short tether_filter_build(const struct job_copy *c,
 				   struct sock_filter ret[TETHER_LENGTH_MAX])
 {
@@ -329,7 +336,10 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	const uint32_t first = spec->pids ? spec->pids->first : 0;
 	const uint32_t end = spec->pids ? first + spec->pids->count : 0;
 	const bool is_away = !job_copy_is_at_home(c);
-	const bool holds_sockets = is_away && !spec->network && !spec->resident;
+	const bool holds_sockets = tether_filter_holds_sockets(c);
+	/* A resident job gets no stand-in later. To hold sendmsg() halves MPICH's bandwidth. */
+	const bool has_stand_ins = is_away && job_copy_carries(c) &&
+				   (!spec->resident || descriptor_spec_has_carried(spec));
 	const bool holds_statfs = is_away && c->watches_names;
 	const bool holds_sharing = is_away && spec->automatic;
 	const struct sock_filter head[] = {
@@ -377,9 +387,9 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		return 0;
 	APPEND(ret, count, head);
 	count += traps_build(&c->traps, ret + count);
-	/* A resident job gets no stand-in later. To hold sendmsg() halves MPICH's bandwidth. */
-	if (is_away && job_copy_carries(c) &&
-	    (!spec->resident || descriptor_spec_has_carried(spec)))
+	if (holds_sockets || has_stand_ins)
+		APPEND(ret, count, messages);
+	if (has_stand_ins)
 		APPEND(ret, count, stand_ins);
 	if (holds_sharing && job_copy_carries(c))
 		APPEND(ret, count, accepts);

@@ -18,7 +18,6 @@
 #include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/vfs.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 #include <linux/magic.h>
 #include <linux/openat2.h>
@@ -31,6 +30,7 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/net/interface.h"
 #include "common/number.h"
 #include "common/system/proc.h"
 #include "common/time_budget.h"
@@ -39,12 +39,13 @@
 #include "job/guest/tether/affinity_calls.h"
 #include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/fd_paths.h"
+#include "job/guest/tether/filter.h"
 #include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/seeks.h"
 #include "job/guest/tether/watched_disks.h"
+#include "job/names/dns.h"
 
-#define DNS_PORT 53
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
 
 struct trial {
@@ -56,8 +57,7 @@ struct trial {
 	bool is_carriable; /* the deputy could have such a socket */
 	union {
 		struct sockaddr any;
-		struct sockaddr_in v4;
-		struct sockaddr_in6 v6;
+		union socket_address ip;
 		struct sockaddr_un local;
 		char text[sizeof(struct sockaddr_un) + 1]; /* so that a path ends */
 	} address;
@@ -115,30 +115,28 @@ static void carry(struct trial *t)
 		t->verdict->kind = VERDICT_SOCKET;
 }
 
-/* Returns the protocol of the call's socket, such as "TCPv6" or "UNIX-STREAM", or "". */
-static const char *find_protocol(const struct trial *t, char ret[32])
+static bool has_protocol(const struct trial *t, const char *start)
 {
-	const struct proc_path link = proc_path(t->call->tid, "fd/%d", (int)t->call->args[0]);
-	char target[8] = "";
-
-	memset(ret, 0, 32);
-	if (readlink(link.s, target, sizeof(target) - 1) > 0 && strcmp(target, "socket:") == 0)
-		(void)getxattr(link.s, "system.sockprotoname", ret, 31);
-	return ret;
+	return strncmp(held_call_protocol(t->call).s, start, strlen(start)) == 0;
 }
 
-static bool read_address(struct trial *t)
+static bool read_address(struct trial *t, uint64_t place, uint32_t len)
 {
-	const uint64_t *args = &t->call->args[t->call->number == SYS_sendto ? 4 : 1];
+	memset(&t->address, 0, sizeof(t->address));
+	t->address_len = MIN(len, sizeof(t->address.local));
+	return len > sizeof(sa_family_t) &&
+	       held_call_read(t->call, place, &t->address, t->address_len);
+}
 
-	t->address_len = MIN((uint32_t)args[1], sizeof(t->address.local));
-	return held_call_read(t->call, args[0], &t->address, t->address_len);
+static bool has_ip_address(const struct trial *t)
+{
+	return t->address.any.sa_family == AF_INET || t->address.any.sa_family == AF_INET6;
 }
 
 /* Puts the IP address into @ret. Returns true if it is one that every machine has. */
 static bool is_this_machine(const struct trial *t, struct service *ret)
 {
-	const struct in6_addr *v6 = &t->address.v6.sin6_addr;
+	const struct in6_addr *v6 = &t->address.ip.in6.sin6_addr;
 	const bool is_v6 = t->address.any.sa_family == AF_INET6;
 
 	if (is_v6 && !IN6_IS_ADDR_V4MAPPED(v6)) {
@@ -147,55 +145,79 @@ static bool is_this_machine(const struct trial *t, struct service *ret)
 		return IN6_IS_ADDR_LOOPBACK(v6) || IN6_IS_ADDR_UNSPECIFIED(v6);
 	}
 	ret->name_len = sizeof(struct in_addr);
-	memcpy(ret->name, is_v6 ? (const void *)&v6->s6_addr32[3] : &t->address.v4.sin_addr,
+	memcpy(ret->name, is_v6 ? (const void *)&v6->s6_addr32[3] : &t->address.ip.in.sin_addr,
 	       ret->name_len);
 	return ret->name[0] == IN_LOOPBACKNET || le_get32(ret->name) == INADDR_ANY;
 }
 
 /*
- * Returns false if the service on this node is the right one: the job's own, or that of a node
- * which the user has chosen. If another program has the name here, the job must leave in any case.
+ * Returns false if the job itself has the service. Otherwise the job must go if home has that. If
+ * the call would reach a stranger here, it must go in any case.
  */
-static bool needs_home(struct trial *t, bool any_will_do)
+static bool needs_home(struct trial *t)
 {
 	struct service *s = &t->verdict->service;
-	const bool takes_any = any_will_do || t->copy->spec->user_placed;
-	const enum service_owner here = listening_owner(s, takes_any ? NULL : t->copy->cgroup);
+	const enum service_owner here = listening_owner(s, t->copy->cgroup);
 
-	if (here == SERVICE_ABSENT)
-		return true;
-	s->kind = SERVICE_NONE;
-	return here == SERVICE_OF_NODE && !takes_any;
+	if (here == SERVICE_OF_NODE || here == SERVICE_OF_JOB)
+		s->kind = SERVICE_NONE;
+	t->verdict->cause = here == SERVICE_OF_JOB ? PULL_OTHER : PULL_SERVER;
+	return here != SERVICE_OF_JOB;
 }
 
 static const char *verb(const struct trial *t)
 {
-	return t->call->number == SYS_sendto ? "sends" : "connects";
+	return t->call->number == SYS_connect ? "connects" : "sends";
+}
+
+/* Returns false unless the job has a socket for queries, or can get one in the place of its own. */
+static bool take_query(struct trial *t, int fd)
+{
+	struct query_socket *q = &t->verdict->query;
+	const struct in6_addr server = socket_address_ip(&t->address.ip);
+	union socket_address own = {};
+
+	q->server = socket_address_make(&server, htons(DNS_PORT));
+	q->is_replaced = netns_is_other(fd);
+	if (!q->is_replaced &&
+	    (getsockname(fd, &own.sa, &(socklen_t){sizeof(own)}) < 0 || own.in.sin_port ||
+	     !socket_request_is_sole(t->copy, t->call, &q->closes_on_exec)))
+		return false;
+	q->family = own.sa.sa_family;
+	q->is_nonblocking = held_call_is_nonblocking(t->call);
+	(void)getsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &q->timeout,
+			 &(socklen_t){sizeof(q->timeout)});
+	t->verdict->kind = VERDICT_QUERY;
+	t->verdict->is_datagram = false;
+	return true;
 }
 
 static void judge_ip_connect(struct trial *t)
 {
 	struct service *s = &t->verdict->service;
-	const unsigned int port = ntohs(t->address.v4.sin_port);
-	char protocol[32];
+	const unsigned int port = ntohs(t->address.ip.in.sin_port);
+	const bool is_udp = has_protocol(t, "UDP");
+	_cleanup_fd_ int udp = is_udp ? socket_request_copy_fd(t->call) : -1;
 
+	/* A socket for queries reaches nothing else. */
+	if (udp >= 0 && netns_is_other(udp)) {
+		if (port != DNS_PORT || !take_query(t, udp))
+			*t->verdict = (struct verdict){VERDICT_DONE, .result = -ENETUNREACH};
+		return;
+	}
 	/* Such a connection would keep the job from coming home later. */
 	t->verdict->dials_out = !is_this_machine(t, s) && t->call->number == SYS_connect && port &&
 				port != DNS_PORT;
 	if (t->verdict->dials_out && t->question->may_need_home)
 		pull(t, "connects to another machine, and has sockets or inherited files at home");
-	if (!is_this_machine(t, s) || !port)
+	if (!is_this_machine(t, s) || !port || !(is_udp || has_protocol(t, "TCP")))
 		return;
-	if (strncmp(find_protocol(t, protocol), "TCP", 3) == 0)
-		s->kind = SERVICE_TCP;
-	else if (strncmp(protocol, "UDP", 3) == 0)
-		s->kind = SERVICE_UDP;
+	s->kind = is_udp ? SERVICE_UDP : SERVICE_TCP;
 	s->number = port;
-	/* This node's resolver knows what that of home knows, and nearly every job asks it. */
-	if (s->kind && needs_home(t, port == DNS_PORT)) {
-		pull(t, "%s to %.3s port %u of localhost", verb(t), protocol, port);
-		carry(t);
-	}
+	if (!needs_home(t) || (udp >= 0 && port == DNS_PORT && take_query(t, udp)))
+		return;
+	pull(t, "%s to %s port %u of localhost", verb(t), is_udp ? "UDP" : "TCP", port);
+	carry(t);
 }
 
 struct lookup {
@@ -249,13 +271,15 @@ static void judge_unix_connect(struct trial *t)
 		s->kind = SERVICE_FILE;
 		s->number = (uint32_t)st.st_ino;
 		s->device = file_kernel_dev(st.st_dev);
-		if (needs_home(t, true))
+		t->verdict->cause = PULL_SERVER;
+		/* Whoever has bound this very file here is the server. */
+		if (listening_owner(s, nullptr) == SERVICE_ABSENT)
 			pull(t, "%s to the unix socket %s", verb(t), name);
 	} else if (!*name) {
 		s->kind = SERVICE_ABSTRACT;
 		s->name_len = t->address_len - offsetof(struct sockaddr_un, sun_path);
 		memcpy(s->name, name, s->name_len);
-		if (needs_home(t, false))
+		if (needs_home(t))
 			pull(t, "%s to the unix socket @%s", verb(t), name + 1);
 	}
 	if (t->verdict->kind == VERDICT_PULL && strcmp(name, CONF_CONTROL_SOCK) != 0)
@@ -265,9 +289,9 @@ static void judge_unix_connect(struct trial *t)
 static void judge_ip_bind(struct trial *t)
 {
 	struct service *s = &t->verdict->service;
-	const unsigned int port = ntohs(t->address.v4.sin_port);
+	const unsigned int port = ntohs(t->address.ip.in.sin_port);
 	const bool is_anywhere = is_this_machine(t, s);
-	char text[INET6_ADDRSTRLEN] = "", protocol[32];
+	char text[INET6_ADDRSTRLEN] = "";
 
 	if (!is_anywhere) {
 		s->kind = SERVICE_ADDRESS;
@@ -285,10 +309,10 @@ static void judge_ip_bind(struct trial *t)
 	/* The job may bind only to connect, and could not come home for that. */
 	if (t->question->has_dialled_out && !memcmp(s->name, &in6addr_any, s->name_len))
 		t->is_carriable = false;
-	/* UDP has no listen(), and the filter cannot see where sendmsg() sends to. */
+	/* UDP has no listen(). */
 	if (port)
 		pull(t, "binds to port %u", port);
-	else if (is_anywhere && strncmp(find_protocol(t, protocol), "UDP", 3) == 0)
+	else if (is_anywhere && has_protocol(t, "UDP"))
 		pull(t, "binds to a free UDP port");
 	else if (is_anywhere && t->is_carriable && t->copy->spec->automatic)
 		pull(t, "binds to a free port");
@@ -316,7 +340,8 @@ static void judge_stand_in(struct trial *t)
 	if (t->call->number == SYS_listen && (state == SOCKET_BOUND || state == SOCKET_LISTENS)) {
 		pull(t, "listens on a socket that it has bound");
 		carry(t);
-	} else if (t->call->number == SYS_connect && state == SOCKET_BOUND && read_address(t)) {
+	} else if (t->call->number == SYS_connect && state == SOCKET_BOUND &&
+		   read_address(t, t->call->args[1], (uint32_t)t->call->args[2])) {
 		pull(t, "connects a socket that it has bound");
 		if (t->address.any.sa_family == AF_UNIX || is_this_machine(t, &(struct service){0}))
 			carry(t);
@@ -324,30 +349,51 @@ static void judge_stand_in(struct trial *t)
 	t->verdict->must_wait = true;
 }
 
+static void judge_connect(struct trial *t)
+{
+	t->verdict->is_datagram = t->call->number != SYS_connect &&
+				  (has_ip_address(t) || t->address.any.sa_family == AF_UNIX);
+	if (has_ip_address(t))
+		judge_ip_connect(t);
+	else if (t->address.any.sa_family == AF_UNIX)
+		judge_unix_connect(t);
+}
+
+/* The first message that cannot simply go on decides. */
+static void judge_messages(struct trial *t)
+{
+	const size_t count =
+		t->call->number == SYS_sendmmsg ? MIN((uint32_t)t->call->args[2], IOV_MAX) : 1;
+	struct msghdr m = {};
+
+	for (size_t i = 0; i < count && t->verdict->kind == VERDICT_GO_ON; i++)
+		if (held_call_read(t->call, t->call->args[1] + i * sizeof(struct mmsghdr), &m,
+				   sizeof(m)) &&
+		    read_address(t, (uintptr_t)m.msg_name, m.msg_namelen))
+			judge_connect(t);
+}
+
 static void judge_socket_call(struct trial *t)
 {
-	const bool sends = t->call->number == SYS_sendto;
-	const bool connects = sends || t->call->number == SYS_connect;
-	char protocol[32];
+	const int number = t->call->number;
+	const uint64_t *address = &t->call->args[number == SYS_sendto ? 4 : 1];
 
-	t->is_carriable = !sends && job_copy_carries(t->copy) &&
-			  socket_request_begin(t->socket, t->call) &&
+	t->is_carriable = number != SYS_sendto && job_copy_carries(t->copy) &&
+			  !has_protocol(t, "UDP") && socket_request_begin(t->socket, t->call) &&
 			  (t->socket->is_stand_in || t->socket->call.socket.state == SOCKET_NEW);
 	if (t->socket->is_stand_in) {
 		judge_stand_in(t);
-	} else if (t->call->number == SYS_listen) {
-		if (!t->copy->spec->user_placed && *find_protocol(t, protocol)) {
+	} else if (number == SYS_listen) {
+		if (!t->copy->spec->user_placed && *held_call_protocol(t->call).s) {
 			pull(t, "listens for clients");
 			t->verdict->cause = PULL_LISTENS;
 		}
-	} else if (!read_address(t) || t->address_len <= sizeof(sa_family_t)) {
+	} else if (!read_address(t, address[0], (uint32_t)address[1])) {
 		return;
-	} else if (t->address.any.sa_family == AF_INET || t->address.any.sa_family == AF_INET6) {
-		t->verdict->is_datagram = sends;
-		(connects ? judge_ip_connect : judge_ip_bind)(t);
-	} else if (t->address.any.sa_family == AF_UNIX && connects) {
-		t->verdict->is_datagram = sends;
-		judge_unix_connect(t);
+	} else if (number != SYS_bind) {
+		judge_connect(t);
+	} else if (has_ip_address(t)) {
+		judge_ip_bind(t);
 	} else if (t->address.any.sa_family == AF_UNIX &&
 		   (!t->copy->spec->user_placed || t->question->has_dialled_home)) {
 		judge_unix_bind(t);
@@ -486,6 +532,11 @@ static void judge_tracer(struct trial *t)
 				: "switches random addresses off, as a debugger does");
 }
 
+static bool is_message(const struct held_call *call)
+{
+	return call->number == SYS_sendmsg || call->number == SYS_sendmmsg;
+}
+
 static int judge_as_user(struct trial *t)
 {
 	const struct file_user user = job_spec_user(t->copy->spec);
@@ -502,7 +553,7 @@ static int judge_as_user(struct trial *t)
 		mapping_judge(t->copy, t->call, t->verdict);
 	/* A process with a network namespace of its own has its own "this machine". */
 	else if (r == 0 && tasks_namespace(t->call->tid, "net") == tasks_namespace(getpid(), "net"))
-		judge_socket_call(t);
+		(is_message(t->call) ? judge_messages : judge_socket_call)(t);
 	file_user_become_root();
 	return r;
 }
@@ -541,11 +592,11 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 			t.verdict->kind = VERDICT_DONE;
 		else if (errno == EACCES) /* only root may write to an undumpable process */
 			pull(&t, "asks who is at the other end of a socket");
-	} else if (call->number == SYS_sendmsg || call->number == SYS_sendmmsg) {
-		t.verdict->must_wait = socket_request_has_extras(call);
-		if (t.verdict->must_wait)
-			pull(&t,
-			     "passes a descriptor, credentials or urgent data through a socket");
+	} else if (is_message(call) && q->may_pass_extras && socket_request_has_extras(call)) {
+		t.verdict->must_wait = true;
+		pull(&t, "passes a descriptor, credentials or urgent data through a socket");
+	} else if (is_message(call)) {
+		return tether_filter_holds_sockets(c) ? judge_as_user(&t) : 0;
 	} else if (call->number == SYS_ptrace || call->number == SYS_personality) {
 		judge_tracer(&t);
 	} else if (call->number == SYS_sched_getaffinity || call->number == SYS_sched_setaffinity) {

@@ -18,6 +18,15 @@
 
 #define PULL_TEXT_MAX 192
 
+/* The job's socket for a DNS query. */
+struct query_socket {
+	union socket_address server;
+	bool is_replaced; /* then the rest is unknown */
+	bool is_nonblocking, closes_on_exec;
+	int family;
+	struct timeval timeout;
+};
+
 struct verdict {
 	enum {
 		VERDICT_GO_ON,
@@ -31,13 +40,15 @@ struct verdict {
 		VERDICT_SOCKET,  /* socket_calls.h makes it; if it cannot, this is a VERDICT_PULL */
 		VERDICT_KEPT,    /* kept_calls.h makes it */
 		VERDICT_FLUSH,   /* it is sorted when the deputy has what the job has sent before */
+		VERDICT_QUERY,   /* it goes on when name_queries.h has admitted it */
 	} kind,
 		fallback; /* the second replaces a pull that home declines */
 	int result;       /* of VERDICT_DONE; it may be a negative errno */
-	bool is_datagram; /* a sendto() with an IP or unix address */
+	bool is_datagram; /* it sends to an IP or unix address */
 	bool dials_out;   /* a connect() to another machine */
 	bool must_wait;   /* a pull; the call cannot go on here even if the job stays */
 	struct service service;
+	struct query_socket query;
 	enum pull_cause cause;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };
@@ -47,9 +58,10 @@ bool tether_is_ipc_call(int number);
 
 struct tether_question {
 	struct held_call call;
-	struct ucred peer;  /* for SO_PEERCRED */
-	bool is_for_deputy; /* an lseek(), unless its descriptor has an offset */
-	bool may_need_home; /* for its carried descriptors */
+	struct ucred peer;    /* for SO_PEERCRED */
+	bool is_for_deputy;   /* an lseek(), unless its descriptor has an offset */
+	bool may_pass_extras; /* a message, to or of a carried descriptor */
+	bool may_need_home;   /* for its carried descriptors */
 	bool has_dialled_out, has_dialled_home;
 };
 

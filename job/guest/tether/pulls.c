@@ -85,24 +85,14 @@ void pulls_note_declined(struct pulls *p, const Mosix__Pull *m)
 		job_mark_set(p->copy->job, JOB_MARK_STAYS, NULL);
 }
 
-void pulls_count_datagram(struct pulls *p)
-{
-	p->datagrams.count++;
-}
-
-bool pulls_limit_datagram(struct pulls *p, struct verdict *ret)
+void pulls_count_datagram(struct pulls *p, struct verdict *v)
 {
 	if (ev_now(event_loop) >= p->datagrams.until) {
 		p->datagrams.until = ev_now(event_loop) + DATAGRAM_SECONDS;
 		p->datagrams.count = 0;
 		p->datagrams.stays = p->copy->spec->user_placed;
 	}
-	if (p->datagrams.count < DATAGRAMS_MAX)
-		return false;
-	if (p->datagrams.stays)
-		*ret = (struct verdict){.kind = VERDICT_GO_ON};
-	else
-		*ret = (struct verdict){
-			.kind = VERDICT_PULL, .cause = PULL_DATAGRAMS, .text = MANY_DATAGRAMS};
-	return true;
+	if (++p->datagrams.count > DATAGRAMS_MAX && !p->datagrams.stays && v->kind == VERDICT_GO_ON)
+		*v = (struct verdict){VERDICT_PULL, .cause = PULL_DATAGRAMS,
+				      .text = MANY_DATAGRAMS};
 }

@@ -15,7 +15,7 @@ struct pulls {
 
 	ev_tstamp wished_at;
 	struct {
-		unsigned int count; /* that have gone on after a verdict */
+		unsigned int count; /* that have been judged */
 		bool stays;         /* the job does not come home for too many */
 		ev_tstamp until;    /* when both start again */
 	} datagrams;
@@ -33,12 +33,10 @@ void pulls_note_declined(struct pulls *p, const Mosix__Pull *m);
 /* True once this process has asked. */
 bool pulls_were_asked(void);
 
-/* Counts a datagram that goes on after a verdict. */
-void pulls_count_datagram(struct pulls *p);
 /*
- * Returns true if the job has sent too many, and sets @ret. The job then comes home, where nothing
- * is held. If its user has put it here, or has been told that it cannot come, the datagram goes on.
+ * Counts a datagram. If it could go on, but the job has sent too many, makes @v a pull, because
+ * nothing is held at home. A job stays if its user has put it here.
  */
-bool pulls_limit_datagram(struct pulls *p, struct verdict *ret);
+void pulls_count_datagram(struct pulls *p, struct verdict *v);
 
 #endif

@@ -30,8 +30,10 @@
 #include "job/guest/tether/deputy_calls.h"
 #include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/errand.h"
+#include "job/guest/tether/filter.h"
 #include "job/guest/tether/judge.h"
 #include "job/guest/tether/mappings.h"
+#include "job/guest/tether/name_queries.h"
 #include "job/guest/tether/pulls.h"
 #include "job/guest/tether/seeks.h"
 #include "job/guest/tether/shared_input.h"
@@ -61,6 +63,7 @@ struct tether {
 	struct carried *carried;
 	struct socket_calls *sockets;
 	struct pulls pulls;
+	struct name_queries queries;
 
 	struct call_queue queue;
 	bool has_lost_listener, has_refused_mapping, has_dialled_out, has_dialled_home;
@@ -88,8 +91,6 @@ static void sort_call(struct tether *t, struct call *c);
 
 static void let_go_on(struct tether *t, struct call *c)
 {
-	if (c->verdict.is_datagram)
-		pulls_count_datagram(&t->pulls);
 	(void)call_queue_answer(&t->queue, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 }
 
@@ -164,6 +165,12 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 	c->verdict = j->verdict;
 	t->has_dialled_out |= c->verdict.dials_out;
 	c->verdict.text[sizeof(c->verdict.text) - 1] = '\0';
+	if (c->verdict.is_datagram)
+		pulls_count_datagram(&t->pulls, &c->verdict);
+	if (c->verdict.kind == VERDICT_QUERY) {
+		c->verdict.result = name_queries_admit(&t->queries, c);
+		c->verdict.kind = c->verdict.result < 0 ? VERDICT_DONE : VERDICT_GO_ON;
+	}
 	if (fetched == FETCHED_NEEDS_HOME)
 		c->verdict = SHARED_PIPE;
 	/* A call without a wait must find the input that is there. */
@@ -281,11 +288,13 @@ void tether_note_lent(struct tether *t, unsigned int stream)
 
 static void judge_call(struct tether *t, const struct call *c)
 {
-	struct tether_question question = {.call = c->what,
-					   .is_for_deputy = c->verdict.fallback == VERDICT_CALL,
-					   .may_need_home = carried_may_need_home(t->carried),
-					   .has_dialled_out = t->has_dialled_out,
-					   .has_dialled_home = t->has_dialled_home};
+	struct tether_question question = {
+		.call = c->what,
+		.is_for_deputy = c->verdict.fallback == VERDICT_CALL,
+		.may_pass_extras = trapped_call_sort(t->carried, &c->what) == SOCKET_USE_DOUBT,
+		.may_need_home = carried_may_need_home(t->carried),
+		.has_dialled_out = t->has_dialled_out,
+		.has_dialled_home = t->has_dialled_home};
 
 	if (!trapped_call_find_peer(t->carried, &c->what, &question.peer))
 		return;
@@ -405,9 +414,17 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 
 	pulls_note_declined(&t->pulls, m);
 	t->input.stays |= m->cause == PULL_SHARED_PIPE;
-	if (c && c->verdict.kind == VERDICT_PULL)
+	if (c && c->verdict.kind == VERDICT_PULL && c->verdict.cause == PULL_SERVER && m->stays &&
+	    !c->verdict.must_wait && !c->verdict.fallback)
+		(void)call_queue_answer(&t->queue, c, -EHOSTUNREACH, 0);
+	else if (c && c->verdict.kind == VERDICT_PULL)
 		decline(t, c);
 	advance(t);
+}
+
+void tether_on_name_reply(const struct tether *t, const Mosix__NameLookup *m)
+{
+	name_queries_on_reply(&t->queries, m);
 }
 
 /* ------------------------------------------------------------------------------- errands */
@@ -693,13 +710,6 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	advance(t);
 }
 
-static void limit_datagrams(struct tether *t, struct call *c)
-{
-	c->is_judged = pulls_limit_datagram(&t->pulls, &c->verdict);
-	if (c->is_judged && c->verdict.kind == VERDICT_GO_ON)
-		let_go_on(t, c);
-}
-
 static void pull_for(struct call *c, const char *deed, int fd)
 {
 	c->is_judged = c->verdict.must_wait = true;
@@ -711,6 +721,18 @@ static void pull_for(struct call *c, const char *deed, int fd)
 static bool is_news(const struct held_call *call)
 {
 	return call->number == SYS_kill || (call->number == FAR_CALL && call->args[0] == FAR_POST);
+}
+
+/* A stream ignores the address of a message, and only the judge can read that. */
+static bool may_name_address(const struct tether *t, const struct held_call *call)
+{
+	struct held_fd_name protocol;
+
+	if ((call->number != SYS_sendmsg && call->number != SYS_sendmmsg) ||
+	    !tether_filter_holds_sockets(t->copy))
+		return false;
+	protocol = held_call_protocol(call);
+	return !strncmp(protocol.s, "UDP", strlen("UDP")) || !strcmp(protocol.s, "UNIX");
 }
 
 /* Returns false if the call does not concern the carried descriptors. */
@@ -743,6 +765,8 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 			return true;
 		(void)call_queue_answer(&t->queue, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 	} else if (use == SOCKET_USE_HARMLESS) {
+		if (may_name_address(t, &c->what))
+			return true;
 		(void)call_queue_answer(&t->queue, c, 0, SECCOMP_USER_NOTIF_FLAG_CONTINUE);
 	} else if (use == SOCKET_USE_ACCEPT) {
 		pull_for(c, "accepts a client at", (int)c->what.args[0]);
@@ -777,8 +801,6 @@ static void sort_call(struct tether *t, struct call *c)
 	c->is_judged = errand_is_from_proxy(t->errand, &c->what);
 	if (c->is_judged)
 		c->verdict.kind = VERDICT_SIGNAL;
-	else if (c->what.number == SYS_sendto)
-		limit_datagrams(t, c);
 	else if (claims_find(&t->claims, &c->what, &c->for_deputy))
 		judge_claim(c);
 	else if (c->what.number == SYS_read && t->copy->spec->automatic)
@@ -858,6 +880,7 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	t->carried = carried;
 	t->queue = (struct call_queue){.on_call = on_call, .on_change = on_change, .arg = t};
 	t->pulls = (struct pulls){.copy = copy, .daemon = daemon, .carried = carried};
+	t->queries = (struct name_queries){.copy = copy, .daemon = daemon};
 	t->sockets = socket_calls_new(carried, streams_lane(streams));
 	t->errand = errand_new(copy, daemon, streams);
 	if (t->sockets && t->errand)

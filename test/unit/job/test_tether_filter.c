@@ -135,6 +135,8 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 	switch (call) {
 	case SYS_connect:
 	case SYS_bind:
+	case SYS_sendmsg:
+	case SYS_sendmmsg:
 		return t & AWAY && !(t & NETWORK);
 	case SYS_listen:
 		return t & AWAY && !(t & (NETWORK | PLACED));
@@ -211,6 +213,7 @@ static void test_arguments(void **state)
 		assert_int_equal(IS_HELD(SYS_mmap, 0, 0, PROT_READ, MAP_SHARED), t & AWAY);
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_PRIVATE));
 		assert_false(IS_HELD(SYS_mmap, 0, 0, PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS));
+		assert_false(IS_HELD(SYS_sendmsg, 0, 0, TETHER_UNHELD_SEND));
 		assert_false(IS_HELD(SYS_flock, 0, LOCK_UN));
 		assert_int_equal(IS_HELD(SYS_ptrace, PTRACE_ATTACH), t & AWAY);
 		assert_int_equal(IS_HELD(SYS_ptrace, PTRACE_SEIZE), t & AWAY);
@@ -278,7 +281,7 @@ static void test_traps(void **state)
 		}
 		assert_true(IS_HELD(SYS_connect, 0));
 		assert_int_equal(IS_HELD(SYS_splice, 0), traps_exist(&traps));
-		assert_int_equal(IS_HELD(SYS_sendmsg, 0), traps_exist(&traps));
+		assert_int_equal(IS_HELD(SYS_sendto, [3] = MSG_OOB), traps_exist(&traps));
 		for (uint32_t fd = first; fd <= first + first % 4; fd++) {
 			modes[fd] = first % 3 ? CARRIED_KEPT : CARRIED_SHARED;
 			assert_true(traps_add(&traps, fd, modes[fd], false));
