@@ -60,19 +60,16 @@ try "the metrics count starts and moves" counts
 # The frozen mosix-run does not take the exit status, so home keeps the job's record. The job has no streams, or it
 # could not end before mosix-run had closed them.
 ended() {
-	local group
 	lab sh -u alice n1 sh -c 'mosix-run -J ended -h sleep 60 </dev/null >/dev/null 2>&1' &
 	wait_for 10 job_id ended
 	# Only a running job takes this signal. One that is killed during its start has another status.
 	wait_for 10 lab sh n1 mosixctl kill -CONT "$(job_id ended)"
-	group=$(lab sh n1 findmnt -fno TARGET -t cgroup2)/ended
-	lab sh n1 sh -ec "mkdir $group; echo $(job_field ended pid) >$group/cgroup.procs; echo 1 >$group/cgroup.freeze"
+	freeze_process n1 "$(job_field ended pid)"
 	wait_for 10 lab sh n1 mosixctl kill -KILL "$(job_id ended)"
 	wait_for 10 fails job_id ended
 	assert_eq "$(value 'mosix_jobs{where="here"}')" "$(jobs_json | grep -c '"node": 1,')"
-	lab sh n1 sh -c "echo 0 >$group/cgroup.freeze"
+	thaw_process n1
 	assert_status 137 wait $!
-	lab sh n1 rmdir "$group"
 }
 try "the metrics do not count a job that has ended" ended
 

@@ -268,6 +268,7 @@ end_with_the_guest() {
 	deputy=$(job_field kept pid)
 	lab sh n1 kill -STOP "$deputy"
 	wait_for 10 is_stopped
+	freeze_process n1 "$deputy"
 	fill_run n1
 	# shellcheck disable=SC2016
 	lab sh n2 sh -c 'kill -KILL $(pgrep -P $(pgrep -x mosix-parent))'
@@ -279,6 +280,7 @@ end_with_the_guest() {
 	lab sh n1 systemctl kill --kill-whom=main -s KILL mosixd
 	free_run n1
 	lab sh n1 kill -CONT "$deputy"
+	thaw_process n1
 	wait_for 20 job_ended kept
 	assert_eq "$(lab sh n1 cat "$job_base/work/kept/rc")" 137 "exit status"
 }

@@ -268,6 +268,14 @@ fails_as() { # LINE LOG: prints the context of LINE, or the end of the log, and 
 # shellcheck disable=SC2016
 kill_listed() { lab sh "$1" sh -c 'pids=$("$@"); [ -n "$pids" ] && { kill -KILL $pids || true; }' sh "${@:2}"; }
 
+# freeze_process NODE PID, thaw_process NODE: no signal wakes such a process, as the end of its job wakes a stopped mosix-run
+# shellcheck disable=SC2016
+freeze_process() {
+	lab sh "$1" sh -ec 'cd "$(findmnt -fno TARGET -t cgroup2)"; mkdir -p frozen; echo $0 >frozen/cgroup.procs; echo 1 >frozen/cgroup.freeze' "$2"
+}
+# shellcheck disable=SC2016
+thaw_process() { lab sh "$1" sh -c 'echo 0 >"$(findmnt -fno TARGET -t cgroup2)/frozen/cgroup.freeze"'; }
+
 # lose_guests NODE: kills the guests there together with their standbys, so that their jobs are lost
 lose_guests() { lab sh "$1" sh -c 'pkill -STOP -x mosix-guest && pkill -STOP -x mosix-standby; pkill -KILL -x "mosix-(guest|standby)"'; }
 
