@@ -192,8 +192,10 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Uses System V IPC or named semaphores
 :  They are the job's own, so they neither reach nor keep out other programs, and X11 windows may show wrong pixels.
    You are warned only of some clashes. Use *-h*, and *--home-shm* for named semaphores.
-|  Connects a UDP socket to localhost before its server has started
+|  Connects a UDP socket to localhost before its server has started, or is restored with such a socket
 :  Away, the datagrams of that socket stay on the node.
+|  Writes to the system log
+:  The messages are lost, because the job cannot reach _/dev/log_.
 |  Takes turns with other jobs at one pipe or terminal
 :  Lines can mix (LOCKS in *mosix-consistency*(7)). Append to a file instead.
 |  Listens without *--net*, and leaves home
@@ -242,6 +244,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :< *Then*
 |  Uses a GPU or another device
 :  The job's _/dev_ lacks it. Use *mosix-run --gpus*, or *-h*, which gives the job home's _/dev_.
+|  Uses a socket for other datagrams that it has connected to a name server on loopback
+:  Away, they fail with ENETUNREACH.
 |  Resizes two adjacent mappings with one *mremap*(2)
 :  The call fails with EFAULT if a move lay between their creation, as it does after *fork*(2).
 |  Has a signal handler without SA_RESTART
@@ -279,7 +283,7 @@ A refused move does not affect the job. The refusal names the obstacle and its r
 most obstacles beforehand. These are the common ones:
 
 - a connection to another machine, unless the job has *--net*;
-- a UDP socket that is connected to a server on home's loopback;
+- a UDP socket that is connected to a server on home's loopback, such as its name server;
 - a device, or an inherited descriptor that cannot travel (DESCRIPTORS in *mosix-run*(1));
 - a named pipe, a deleted file or a writable mapping that another program uses too;
 - a POSIX write lock, as of *lockf*(3), on a file that another program uses too (LOCKS in *mosix-consistency*(7));

@@ -50,10 +50,12 @@ static void check_socket(struct look *l, struct holding *h, const char *info)
 	/* criu would reopen its file by name, unchecked. */
 	if (strstr(info, "\nscm_fds: ") && !strstr(info, "\nscm_fds: 0\n"))
 		look_report(l, RESOURCE_FD_IN_FLIGHT, h, NULL);
-	if (look_wants(l, RESOURCE_NAME_LOOKUP) &&
-	    (name_service_is_awaited(h->pid, h->number) ||
-	     (is_internet && !l->job->has_network && name_service_is_query(fd))))
+	if (look_wants(l, RESOURCE_NAME_LOOKUP) && name_service_is_awaited(h->pid, h->number))
 		look_report(l, RESOURCE_NAME_LOOKUP, h, NULL);
+	if (is_internet && !l->job->has_network && name_service_is_query(fd))
+		look_report(l, RESOURCE_QUERY_SOCKET, h, NULL);
+	else if (is_internet && !l->job->has_network && name_service_is_asked(fd))
+		look_report(l, RESOURCE_NAME_SERVER, h, NULL);
 	/* sockets.c finds the connections of a job that shares its node's network. */
 	if (is_internet && l->job->has_network)
 		look_report(l, RESOURCE_NETWORK_SOCKET, h, NULL);

@@ -9,6 +9,8 @@
 
 #define NET_ADVICE ", or start the job with mosix-run --net."
 #define CLOSE_TIE "has {held} open; close it in the workers, or open it after they have started"
+#define NAME_SERVER \
+	"it has a socket connected to the name server{in}; try again when that is closed"
 #define NUMBERS .is_about_numbers = true
 #define SOON "; try again in a moment"
 #define UNREAD_TERMINAL OWN_TERMINAL_UNREAD "{in}; try again when it is read"
@@ -174,6 +176,8 @@ static const struct {
 		"received"},
 	[RESOURCE_NAME_LOOKUP] = {ALWAYS(DELAYS),
 		"it waits for a reply from the name service{in}" SOON},
+	[RESOURCE_NAME_SERVER] = {FOR(DELAYS, 0, DELAYS, DELAYS), NAME_SERVER},
+	[RESOURCE_QUERY_SOCKET] = {ALWAYS(DELAYS), NAME_SERVER},
 	[RESOURCE_NETWORK_SOCKET] = {FOR(0, 0, VETOES, 0),
 		"it has network sockets, whose peers would not wait"},
 	/* Only a move repeats them. */

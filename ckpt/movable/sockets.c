@@ -157,16 +157,18 @@ static bool has_input(int fd)
 static void check_udp_peer(const struct scan *scan, const struct end *e, int fd)
 {
 	const struct movable_job *job = scan->look->job;
-	struct service server = {.kind = SERVICE_UDP};
+	struct service server = {.kind = SERVICE_UDP, .name_len = sizeof(struct in6_addr)};
 	enum service_owner owner;
 	union socket_address a = {};
 	struct in6_addr ip;
 	char text[64];
 
-	if (!job->is_at_home || getpeername(fd, &a.sa, &(socklen_t){sizeof(a)}) < 0)
+	if (!job->is_at_home || name_service_is_asked(fd) ||
+	    getpeername(fd, &a.sa, &(socklen_t){sizeof(a)}) < 0)
 		return;
 	ip = socket_address_ip(&a);
 	server.number = ntohs(a.in.sin_port);
+	memcpy(server.name, &ip, server.name_len);
 	owner = address_is_loopback(&ip) ? listening_owner(&server, job->cgroup) : SERVICE_ABSENT;
 	address_text(&a, text, sizeof(text));
 	if (owner != SERVICE_ABSENT && owner != SERVICE_OF_JOB)

@@ -20,6 +20,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/net/flow.h"
 #include "common/number.h"
 #include "common/safe_text.h"
 #include "common/system/proc.h"
@@ -57,23 +58,35 @@ static pid_t find_holder(const struct search *s, uint32_t inode)
 	return at && proc_ns_pid(at->pid, &inner) == 0 ? inner : 0;
 }
 
-static bool answers_on_loopback(const struct inet_diag_msg *m)
+/* A call for the address that stands for all goes to loopback. */
+static struct in6_addr wanted_address(const struct service *w)
 {
-	struct in6_addr a;
+	const uint32_t v4_loopback = htonl(INADDR_LOOPBACK);
+	struct in6_addr a = address_mapped(w->name);
 
-	memcpy(&a, m->id.idiag_src, sizeof(a));
-	if (m->idiag_family == AF_INET6 && !IN6_IS_ADDR_V4MAPPED(&a))
-		return IN6_IS_ADDR_UNSPECIFIED(&a) || IN6_IS_ADDR_LOOPBACK(&a);
-	a.s6_addr32[0] = a.s6_addr32[m->idiag_family == AF_INET6 ? 3 : 0];
-	return !a.s6_addr32[0] || a.s6_addr[0] == IN_LOOPBACKNET;
+	if (w->name_len == sizeof(a))
+		memcpy(&a, w->name, sizeof(a));
+	if (!address_is_any(&a))
+		return a;
+	return IN6_IS_ADDR_V4MAPPED(&a) ? address_mapped(&v4_loopback) : in6addr_loopback;
 }
 
+/* As in the kernel, a socket with the very address goes before one with all. */
 static int match_ip_socket(void *arg, const struct sock_diag_report *report)
 {
 	const struct inet_diag_msg *m = report->head;
+	const uint8_t *is_v6_only = sock_diag_attribute(report, INET_DIAG_SKV6ONLY, 1, nullptr);
 	struct search *s = arg;
+	const struct in6_addr wanted = wanted_address(s->wanted);
+	struct in6_addr own = address_mapped(m->id.idiag_src);
+	bool has_family;
 
-	if (ntohs(m->id.idiag_sport) == s->wanted->number && answers_on_loopback(m))
+	if (m->idiag_family == AF_INET6)
+		memcpy(&own, m->id.idiag_src, sizeof(own));
+	has_family = IN6_IS_ADDR_V4MAPPED(&wanted) ? !is_v6_only || !*is_v6_only
+						   : !IN6_IS_ADDR_V4MAPPED(&own);
+	if (ntohs(m->id.idiag_sport) == s->wanted->number && has_family &&
+	    (IN6_ARE_ADDR_EQUAL(&own, &wanted) || (address_is_any(&own) && !s->found_inode)))
 		s->found_inode = m->idiag_inode;
 	return 0;
 }

@@ -30,7 +30,7 @@ bool listening_find(struct snapshot *job, struct listening *ret);
 struct service {
 	enum service_kind {
 		SERVICE_NONE,
-		SERVICE_TCP,      /* the port @number, on loopback */
+		SERVICE_TCP,      /* the port @number, at the 4 or 16 bytes of @name on loopback */
 		SERVICE_UDP,      /* likewise */
 		SERVICE_ABSTRACT, /* a unix socket with the abstract @name */
 		SERVICE_FILE,     /* a unix socket whose inode number ends in the 32 bits @number */

@@ -5,6 +5,7 @@
  */
 #include "ckpt/sockets/name_service.h"
 
+#include <arpa/nameser.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -18,6 +19,7 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
+#include "common/net/flow.h"
 #include "common/net/interface.h"
 #include "common/word_list.h"
 
@@ -55,6 +57,18 @@ bool name_service_is_guest(int fd)
 bool name_service_is_query(int fd)
 {
 	return socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_DGRAM && netns_is_other(fd);
+}
+
+bool name_service_is_asked(int fd)
+{
+	union socket_address a = {};
+	struct in6_addr ip;
+
+	if (socket_get_int(fd, SOL_SOCKET, SO_PROTOCOL) != IPPROTO_UDP ||
+	    getpeername(fd, &a.sa, &(socklen_t){sizeof(a)}) < 0)
+		return false;
+	ip = socket_address_ip(&a);
+	return address_is_loopback(&ip) && ntohs(a.in.sin_port) == NS_DEFAULTPORT;
 }
 
 bool name_service_is_connection(int fd)

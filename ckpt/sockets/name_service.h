@@ -20,6 +20,8 @@
 bool name_service_is_guest(int fd);
 /* True if a job without its own network has got @fd for DNS queries from its guest. */
 bool name_service_is_query(int fd);
+/* True if @fd is a UDP socket that is connected to a name server on loopback. */
+bool name_service_is_asked(int fd);
 /* True if the socket @fd is connected to any name service. */
 bool name_service_is_connection(int fd);
 /*

@@ -20,11 +20,11 @@ bool dns_ask(const uint8_t *data, size_t len, struct packer *ret)
 	struct dns_query q;
 	ssize_t got = -1;
 
-	if (len < sizeof(q.route) + NS_HFIXEDSZ || len > sizeof(q))
+	if (len < sizeof(q.server) + NS_HFIXEDSZ || len > sizeof(q))
 		return false;
 	memcpy(&q, data, len);
-	len -= sizeof(q.route);
-	to = q.route.server;
+	len -= sizeof(q.server);
+	to = q.server;
 	to.in.sin_port = htons(DNS_PORT);
 	if (to.sa.sa_family == AF_INET || to.sa.sa_family == AF_INET6)
 		fd = socket(to.sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -36,7 +36,6 @@ bool dns_ask(const uint8_t *data, size_t len, struct packer *ret)
 	/* The client would learn at once that there is no server. */
 	q.bytes[2] |= IS_REPLY;
 	q.bytes[3] = ns_r_servfail;
-	pack_raw(ret, &q.route, sizeof(q.route));
 	pack_raw(ret, got < 0 ? q.bytes : reply, got < 0 ? len : (size_t)got);
 	return true;
 }

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * A DNS query of a job, on its way to home (job/guest/tether/name_queries.h). The reply begins with
- * the same route, so nobody has to remember it.
- */
+/* A DNS query of a job, on its way to home (job/guest/tether/name_queries.h). */
 #ifndef MOSIX_JOB_NAMES_DNS_H
 #define MOSIX_JOB_NAMES_DNS_H
 
@@ -13,9 +10,7 @@
 
 /* It travels up to the end of its datagram. */
 struct dns_query {
-	struct dns_route {
-		union socket_address server, client;
-	} route;
+	union socket_address server;
 	uint8_t bytes[1500];
 };
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-names answers the lookups of one user's jobs at their home, with that user's rights
- * (daemon/home/user_names.h, dns.h). Each lookup has a thread, so that a slow one delays no other.
- * The process ends when mosixd closes descriptor 3.
+ * (daemon/home/user_names.h). Each lookup has a thread, so that a slow one delays no other. The
+ * process ends when mosixd closes descriptor 3.
  */
 #include <argp.h>
 #include <grp.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
@@ -21,12 +22,20 @@
 #include "proto/mosix.pb-c.h"
 
 #define DAEMON_FD 3
-#define THREADS_MAX 256
+#define THREADS_MAX 768 /* each may have a socket */
 
 /* The only lock. It guards @output and @running. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct chan *output;
 static Mosix__NameLookup *running[THREADS_MAX];
+
+/* chan_flush() would also read, and so take a request from the main thread. */
+static void flush_output(void)
+{
+	for (chan_write(output);
+	     chan_queued(output) && fd_poll(chan_fd(output), POLLOUT, -1) == POLLOUT;)
+		chan_write(output);
+}
 
 static void *answer_lookup(void *arg)
 {
@@ -41,7 +50,7 @@ static void *answer_lookup(void *arg)
 	reply.data = (ProtobufCBinaryData){p.len, p.data};
 	pthread_mutex_lock(&lock);
 	if (!p.failed && msg_send(output, MOSIX__MSG_TYPE__MSG_NAME_REPLY, &reply.base, -1) >= 0)
-		(void)chan_flush(output, -1);
+		flush_output();
 	msg_free(steal_ptr(*slot));
 	pthread_mutex_unlock(&lock);
 	free(p.data);
@@ -65,7 +74,7 @@ static Mosix__NameLookup **find_slot(const Mosix__NameLookup *m)
 	return slot;
 }
 
-/* Takes @m. It may drop the lookup, because the guest repeats it. */
+/* Takes @m. It may drop the request, because the guest or the job repeats it. */
 static void start_lookup(Mosix__NameLookup *m)
 {
 	Mosix__NameLookup **slot;

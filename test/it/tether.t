@@ -198,6 +198,23 @@ whose_service() {
 }
 try "a node's own service answers only resident jobs" whose_service
 
+# Home has port 7106, and only n2 has port 7120.
+strangers() {
+	on_exit 'lab sh n2 systemctl stop stranger-tcp stranger-udp; lab sh n2 rm -f /run/stranger'
+	lab sh n2 systemd-run -q --collect --unit stranger-udp socat -u UDP4-RECV:7120 CREATE:/run/stranger
+	lab sh n2 systemd-run -q --collect --unit stranger-tcp socat -U TCP4-LISTEN:7120,reuseaddr,fork 'EXEC:echo n2'
+	wait_for 10 lab sh n2 sh -c 'test -e /run/stranger && socat -u TCP4:localhost:7120 -'
+	assert_eq "$(script <<-'SH'
+		run() { $job "$1" n2 python3 -c "from socket import *; $2"; }
+		run -r 'print(socket(type=SOCK_DGRAM).sendto(b"lost", ("127.0.0.1", 7120)), socket().connect_ex(("127.0.0.1", 7120)))'
+		run -n 's = socket(); s.sendmsg([b"x"], [], MSG_FASTOPEN, ("127.0.0.1", 7106)); print(s.recv(2).decode())'
+		run -n 'own = create_server(("::1", 7106), family=AF_INET6); print(create_connection(("127.0.0.1", 7106)).recv(2).decode())'
+	SH
+	)" $'4 111\nn1\nn1'
+	lab sh n2 test ! -s /run/stranger
+}
+try "no other way leads there: a port that home lacks, Fast Open, the job's own port at another address" strangers
+
 sibling() {
 	assert_eq "$(script <<-'SH'
 		$job -n n2 socat -d -d -U TCP4-LISTEN:7119,bind=127.0.0.1,reuseaddr EXEC:'echo sibling' 2>log &

@@ -25,6 +25,7 @@
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/pid_cursor.h"
 #include "ckpt/process/tasks.h"
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fail_point.h"
@@ -44,7 +45,6 @@
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/seeks.h"
 #include "job/guest/tether/watched_disks.h"
-#include "job/names/dns.h"
 
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
 
@@ -54,7 +54,9 @@ struct trial {
 	struct verdict *verdict;
 	const struct tether_question *question;
 	struct socket_request *socket;
-	bool is_carriable; /* the deputy could have such a socket */
+	struct name_query *name;
+	struct msghdr message; /* of a sendmsg() */
+	bool is_carriable;     /* the deputy could have such a socket */
 	union {
 		struct sockaddr any;
 		union socket_address ip;
@@ -150,19 +152,48 @@ static bool is_this_machine(const struct trial *t, struct service *ret)
 	return ret->name[0] == IN_LOOPBACKNET || le_get32(ret->name) == INADDR_ANY;
 }
 
+/* Copies the start of a single datagram. Returns its whole length, or -1. */
+static ssize_t read_datagram(const struct trial *t, uint8_t *ret, size_t room)
+{
+	const uint64_t *args = t->call->args;
+	struct iovec parts[16] = {{(void *)(uintptr_t)args[1], args[2]}};
+	const size_t count = t->call->number == SYS_sendmsg ? t->message.msg_iovlen : 1;
+	size_t len = 0;
+
+	if (t->call->number != SYS_sendto &&
+	    (t->call->number != SYS_sendmsg || count > ARRAY_SIZE(parts) ||
+	     !held_call_read(t->call, (uintptr_t)t->message.msg_iov, parts,
+			     count * sizeof(*parts))))
+		return -1;
+	for (const struct iovec *p = parts; p < parts + count; len += p++->iov_len)
+		if (p->iov_len > UINT16_MAX ||
+		    (len < room && !held_call_read(t->call, (uintptr_t)p->iov_base, ret + len,
+						   MIN(p->iov_len, room - len))))
+			return -1;
+	return (ssize_t)len;
+}
+
 /*
  * Returns false if the job itself has the service. Otherwise the job must go if home has that. If
- * the call would reach a stranger here, it must go in any case.
+ * home has not, a stranger here must not get the call, which ends as if nobody had the service.
  */
 static bool needs_home(struct trial *t)
 {
-	struct service *s = &t->verdict->service;
-	const enum service_owner here = listening_owner(s, t->copy->cgroup);
+	struct verdict *v = t->verdict;
+	const enum service_owner here = listening_owner(&v->service, t->copy->cgroup);
 
-	if (here == SERVICE_OF_NODE || here == SERVICE_OF_JOB)
-		s->kind = SERVICE_NONE;
-	t->verdict->cause = here == SERVICE_OF_JOB ? PULL_OTHER : PULL_SERVER;
-	return here != SERVICE_OF_JOB;
+	if (here == SERVICE_OF_JOB)
+		return false;
+	v->cause = PULL_SERVER;
+	if (here != SERVICE_OF_NODE)
+		return true;
+	v->result =
+		v->service.kind == SERVICE_UDP ? (int)read_datagram(t, nullptr, 0) : -ECONNREFUSED;
+	v->meets_stranger = v->result != -1;
+	/* The later datagrams of a connected socket are not held. */
+	if (!v->meets_stranger)
+		v->service.kind = SERVICE_NONE;
+	return true;
 }
 
 static const char *verb(const struct trial *t)
@@ -170,38 +201,73 @@ static const char *verb(const struct trial *t)
 	return t->call->number == SYS_connect ? "connects" : "sends";
 }
 
-/* Returns false unless the job has a socket for queries, or can get one in the place of its own. */
-static bool take_query(struct trial *t, int fd)
+/* The reply needs a port, which the send would have given to the socket. */
+static bool take_datagram(struct trial *t, int fd)
 {
-	struct query_socket *q = &t->verdict->query;
-	const struct in6_addr server = socket_address_ip(&t->address.ip);
-	union socket_address own = {};
+	struct name_query *n = t->name;
+	const ssize_t len = read_datagram(t, n->query.bytes, sizeof(n->query.bytes));
+	struct in6_addr own = socket_address_ip(&n->client);
 
-	q->server = socket_address_make(&server, htons(DNS_PORT));
-	q->is_replaced = netns_is_other(fd);
-	if (!q->is_replaced &&
-	    (getsockname(fd, &own.sa, &(socklen_t){sizeof(own)}) < 0 || own.in.sin_port ||
-	     !socket_request_is_sole(t->copy, t->call, &q->closes_on_exec)))
+	if (len <= 0 || (size_t)len > sizeof(n->query.bytes) ||
+	    (!n->client.in.sin_port &&
+	     (bind(fd, &n->client.sa, sizeof(n->client)) < 0 ||
+	      getsockname(fd, &n->client.sa, &(socklen_t){sizeof(n->client)}) < 0)))
 		return false;
-	q->family = own.sa.sa_family;
-	q->is_nonblocking = held_call_is_nonblocking(t->call);
-	(void)getsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &q->timeout,
-			 &(socklen_t){sizeof(q->timeout)});
-	t->verdict->kind = VERDICT_QUERY;
-	t->verdict->is_datagram = false;
+	if (address_is_any(&own))
+		own = socket_address_ip(&n->query.server);
+	n->client = socket_address_make(&own, n->client.in.sin_port);
+	n->len = (size_t)len;
 	return true;
+}
+
+static bool can_replace(struct trial *t, int fd)
+{
+	struct name_query *n = t->name;
+
+	n->is_nonblocking = held_call_is_nonblocking(t->call);
+	(void)getsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &n->timeout,
+			 &(socklen_t){sizeof(n->timeout)});
+	return !n->client.in.sin_port &&
+	       socket_request_is_sole(t->copy, t->call, &n->closes_on_exec);
+}
+
+/* Returns false if name_queries.h cannot take this call of a UDP socket. */
+static bool take_query(struct trial *t)
+{
+	_cleanup_fd_ int fd = socket_request_copy_fd(t->call);
+	const struct in6_addr server = socket_address_ip(&t->address.ip);
+	struct name_query *n = t->name;
+
+	if (ntohs(t->address.ip.in.sin_port) != DNS_PORT ||
+	    getsockname(fd, &n->client.sa, &(socklen_t){sizeof(n->client)}) < 0)
+		return false;
+	n->query.server = socket_address_make(&server, htons(DNS_PORT));
+	n->is_replaced = netns_is_other(fd);
+	if (!n->is_replaced &&
+	    !(t->call->number == SYS_connect ? can_replace : take_datagram)(t, fd))
+		return false;
+	*t->verdict = (struct verdict){.kind = VERDICT_QUERY};
+	return true;
+}
+
+static bool has_query_socket(const struct trial *t)
+{
+	_cleanup_fd_ int fd = t->question->has_query_sockets && has_protocol(t, "UDP")
+				      ? socket_request_copy_fd(t->call)
+				      : -1;
+
+	return fd >= 0 && netns_is_other(fd);
 }
 
 static void judge_ip_connect(struct trial *t)
 {
 	struct service *s = &t->verdict->service;
 	const unsigned int port = ntohs(t->address.ip.in.sin_port);
-	const bool is_udp = has_protocol(t, "UDP");
-	_cleanup_fd_ int udp = is_udp ? socket_request_copy_fd(t->call) : -1;
+	bool is_udp;
 
-	/* A socket for queries reaches nothing else. */
-	if (udp >= 0 && netns_is_other(udp)) {
-		if (port != DNS_PORT || !take_query(t, udp))
+	/* Such a socket reaches nothing else. */
+	if (has_query_socket(t)) {
+		if (!take_query(t))
 			*t->verdict = (struct verdict){VERDICT_DONE, .result = -ENETUNREACH};
 		return;
 	}
@@ -210,11 +276,12 @@ static void judge_ip_connect(struct trial *t)
 				port != DNS_PORT;
 	if (t->verdict->dials_out && t->question->may_need_home)
 		pull(t, "connects to another machine, and has sockets or inherited files at home");
-	if (!is_this_machine(t, s) || !port || !(is_udp || has_protocol(t, "TCP")))
+	if (!is_this_machine(t, s) || !port)
 		return;
+	is_udp = has_protocol(t, "UDP");
 	s->kind = is_udp ? SERVICE_UDP : SERVICE_TCP;
 	s->number = port;
-	if (!needs_home(t) || (udp >= 0 && port == DNS_PORT && take_query(t, udp)))
+	if (!(is_udp || has_protocol(t, "TCP")) || !needs_home(t) || (is_udp && take_query(t)))
 		return;
 	pull(t, "%s to %s port %u of localhost", verb(t), is_udp ? "UDP" : "TCP", port);
 	carry(t);
@@ -359,18 +426,26 @@ static void judge_connect(struct trial *t)
 		judge_unix_connect(t);
 }
 
-/* The first message that cannot simply go on decides. */
+/* Home is asked about one server only, so a batch for several needs home in any case. */
 static void judge_messages(struct trial *t)
 {
 	const size_t count =
 		t->call->number == SYS_sendmmsg ? MIN((uint32_t)t->call->args[2], IOV_MAX) : 1;
-	struct msghdr m = {};
+	struct msghdr *m = &t->message;
 
-	for (size_t i = 0; i < count && t->verdict->kind == VERDICT_GO_ON; i++)
-		if (held_call_read(t->call, t->call->args[1] + i * sizeof(struct mmsghdr), &m,
-				   sizeof(m)) &&
-		    read_address(t, (uintptr_t)m.msg_name, m.msg_namelen))
+	for (size_t i = 0; i < count; i++) {
+		const typeof(t->address) former = t->address;
+
+		if (!held_call_read(t->call, t->call->args[1] + i * sizeof(struct mmsghdr), m,
+				    sizeof(*m)) ||
+		    !read_address(t, (uintptr_t)m->msg_name, m->msg_namelen) ||
+		    !memcmp(former.text, t->address.text, sizeof(former.text)))
+			continue;
+		if (t->verdict->kind == VERDICT_GO_ON)
 			judge_connect(t);
+		else
+			t->verdict->service.kind = SERVICE_NONE;
+	}
 }
 
 static void judge_socket_call(struct trial *t)
@@ -566,7 +641,8 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 			  .call = call,
 			  .question = q,
 			  .verdict = &ret->verdict,
-			  .socket = &ret->socket};
+			  .socket = &ret->socket,
+			  .name = &ret->name};
 
 	FAIL_POINT("tether/judge");
 	if (call->number == SYS_kill || call->number == SYS_setsid || call->number == SYS_setpgid) {

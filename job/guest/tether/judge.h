@@ -15,15 +15,17 @@
 #include "job/guest/inspector.h"
 #include "job/guest/tether/awaited_input.h"
 #include "job/link/pull_cause.h"
+#include "job/names/dns.h"
 
 #define PULL_TEXT_MAX 192
 
-/* The job's socket for a DNS query. */
-struct query_socket {
-	union socket_address server;
-	bool is_replaced; /* then the rest is unknown */
+/* A call for a name server on loopback. */
+struct name_query {
+	struct dns_query query;
+	size_t len; /* of its bytes; 0 if the call goes on with a socket of the private net */
+	union socket_address client;
+	bool is_replaced; /* the job has such a socket already; otherwise it is to be like this: */
 	bool is_nonblocking, closes_on_exec;
-	int family;
 	struct timeval timeout;
 };
 
@@ -40,15 +42,15 @@ struct verdict {
 		VERDICT_SOCKET,  /* socket_calls.h makes it; if it cannot, this is a VERDICT_PULL */
 		VERDICT_KEPT,    /* kept_calls.h makes it */
 		VERDICT_FLUSH,   /* it is sorted when the deputy has what the job has sent before */
-		VERDICT_QUERY,   /* it goes on when name_queries.h has admitted it */
+		VERDICT_QUERY,   /* name_queries.h takes it */
 	} kind,
-		fallback; /* the second replaces a pull that home declines */
-	int result;       /* of VERDICT_DONE; it may be a negative errno */
-	bool is_datagram; /* it sends to an IP or unix address */
-	bool dials_out;   /* a connect() to another machine */
-	bool must_wait;   /* a pull; the call cannot go on here even if the job stays */
+		fallback;    /* the second replaces a pull that home declines */
+	int result;          /* of VERDICT_DONE; it may be a negative errno */
+	bool is_datagram;    /* it sends to an IP or unix address */
+	bool meets_stranger; /* a pull; if home lacks @service, the call ends with @result */
+	bool dials_out;      /* a connect() to another machine */
+	bool must_wait;      /* a pull; the call cannot go on here even if the job stays */
 	struct service service;
-	struct query_socket query;
 	enum pull_cause cause;
 	char text[PULL_TEXT_MAX]; /* of a pull: "process 12 connects to port 5432 of localhost" */
 };
@@ -62,13 +64,14 @@ struct tether_question {
 	bool is_for_deputy;   /* an lseek(), unless its descriptor has an offset */
 	bool may_pass_extras; /* a message, to or of a carried descriptor */
 	bool may_need_home;   /* for its carried descriptors */
-	bool has_dialled_out, has_dialled_home;
+	bool has_dialled_out, has_dialled_home, has_query_sockets;
 };
 
 struct judgement {
 	struct verdict verdict;
 	struct awaited_input input;
 	struct socket_request socket;
+	struct name_query name;
 };
 
 /* Takes a struct tether_question, and gives a struct judgement. */

@@ -134,7 +134,9 @@ static void decline(struct tether *t, struct call *c)
 	}
 	if (c->verdict.must_wait || c->verdict.fallback)
 		return;
-	if (c->what.number == CALL_32BIT)
+	if (c->verdict.meets_stranger)
+		(void)call_queue_answer(&t->queue, c, c->verdict.result, 0);
+	else if (c->what.number == CALL_32BIT)
 		kill_32bit(t, c);
 	else if (tether_is_ipc_call(c->what.number))
 		(void)call_queue_answer(&t->queue, c, -ENOSYS, 0);
@@ -168,8 +170,10 @@ static void carry_out(struct tether *t, struct call *c, const struct judgement *
 	if (c->verdict.is_datagram)
 		pulls_count_datagram(&t->pulls, &c->verdict);
 	if (c->verdict.kind == VERDICT_QUERY) {
-		c->verdict.result = name_queries_admit(&t->queries, c);
-		c->verdict.kind = c->verdict.result < 0 ? VERDICT_DONE : VERDICT_GO_ON;
+		const int r = name_queries_take(&t->queries, c, &j->name);
+
+		c->verdict.result = r < 0 ? r : (int)j->name.len;
+		c->verdict.kind = c->verdict.result ? VERDICT_DONE : VERDICT_GO_ON;
 	}
 	if (fetched == FETCHED_NEEDS_HOME)
 		c->verdict = SHARED_PIPE;
@@ -293,6 +297,7 @@ static void judge_call(struct tether *t, const struct call *c)
 		.is_for_deputy = c->verdict.fallback == VERDICT_CALL,
 		.may_pass_extras = trapped_call_sort(t->carried, &c->what) == SOCKET_USE_DOUBT,
 		.may_need_home = carried_may_need_home(t->carried),
+		.has_query_sockets = t->queries.server_count,
 		.has_dialled_out = t->has_dialled_out,
 		.has_dialled_home = t->has_dialled_home};
 
@@ -613,7 +618,8 @@ static void advance_socket(struct tether *t, struct call *c)
 	if (outcome == SOCKET_CALL_NEEDS_HOME || outcome == SOCKET_CALL_FINDS_NO_ROOM)
 		c->verdict.kind = VERDICT_PULL;
 	else if (outcome == SOCKET_CALL_GOES_ON ||
-		 (outcome == -ECONNREFUSED && c->verdict.service.kind == SERVICE_TCP))
+		 (outcome == -ECONNREFUSED && c->verdict.service.kind == SERVICE_TCP &&
+		  !c->verdict.meets_stranger))
 		let_go_on(t, c);
 	else if (outcome != SOCKET_CALL_WAITS)
 		(void)call_queue_answer(&t->queue, c, outcome, 0);
@@ -723,7 +729,7 @@ static bool is_news(const struct held_call *call)
 	return call->number == SYS_kill || (call->number == FAR_CALL && call->args[0] == FAR_POST);
 }
 
-/* A stream ignores the address of a message, and only the judge can read that. */
+/* Only the judge can read the address of a message. A stream ignores it, except to connect. */
 static bool may_name_address(const struct tether *t, const struct held_call *call)
 {
 	struct held_fd_name protocol;
@@ -732,7 +738,8 @@ static bool may_name_address(const struct tether *t, const struct held_call *cal
 	    !tether_filter_holds_sockets(t->copy))
 		return false;
 	protocol = held_call_protocol(call);
-	return !strncmp(protocol.s, "UDP", strlen("UDP")) || !strcmp(protocol.s, "UNIX");
+	return call->args[2 + (call->number == SYS_sendmmsg)] & MSG_FASTOPEN ||
+	       !strncmp(protocol.s, "UDP", strlen("UDP")) || !strcmp(protocol.s, "UNIX");
 }
 
 /* Returns false if the call does not concern the carried descriptors. */
