@@ -207,11 +207,11 @@ static bool take_datagram(struct trial *t, int fd)
 	struct name_query *n = t->name;
 	const ssize_t len = read_datagram(t, n->query.bytes, sizeof(n->query.bytes));
 	struct in6_addr own = socket_address_ip(&n->client);
+	socklen_t size = sizeof(n->client);
 
 	if (len <= 0 || (size_t)len > sizeof(n->query.bytes) ||
-	    (!n->client.in.sin_port &&
-	     (bind(fd, &n->client.sa, sizeof(n->client)) < 0 ||
-	      getsockname(fd, &n->client.sa, &(socklen_t){sizeof(n->client)}) < 0)))
+	    (!n->client.in.sin_port && (bind(fd, &n->client.sa, sizeof(n->client)) < 0 ||
+					getsockname(fd, &n->client.sa, &size) < 0)))
 		return false;
 	if (address_is_any(&own))
 		own = socket_address_ip(&n->query.server);
@@ -223,10 +223,10 @@ static bool take_datagram(struct trial *t, int fd)
 static bool can_replace(struct trial *t, int fd)
 {
 	struct name_query *n = t->name;
+	socklen_t size = sizeof(n->timeout);
 
 	n->is_nonblocking = held_call_is_nonblocking(t->call);
-	(void)getsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &n->timeout,
-			 &(socklen_t){sizeof(n->timeout)});
+	(void)getsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &n->timeout, &size);
 	return !n->client.in.sin_port &&
 	       socket_request_is_sole(t->copy, t->call, &n->closes_on_exec);
 }
@@ -237,9 +237,10 @@ static bool take_query(struct trial *t)
 	_cleanup_fd_ int fd = socket_request_copy_fd(t->call);
 	const struct in6_addr server = socket_address_ip(&t->address.ip);
 	struct name_query *n = t->name;
+	socklen_t size = sizeof(n->client);
 
 	if (ntohs(t->address.ip.in.sin_port) != DNS_PORT ||
-	    getsockname(fd, &n->client.sa, &(socklen_t){sizeof(n->client)}) < 0)
+	    getsockname(fd, &n->client.sa, &size) < 0)
 		return false;
 	n->query.server = socket_address_make(&server, htons(DNS_PORT));
 	n->is_replaced = netns_is_other(fd);

@@ -72,8 +72,9 @@ static void on_query(struct ev_loop *loop, ev_io *w, int revents)
 	struct name_queries *q = w->data;
 	struct dns_query query = {.server = ((const struct name_server *)w)->address};
 	struct route route = {.fd = w->fd};
-	const ssize_t len = recvfrom(w->fd, query.bytes, sizeof(query.bytes), 0, &route.client.sa,
-				     &(socklen_t){sizeof(route.client)});
+	socklen_t size = sizeof(route.client);
+	const ssize_t len =
+		recvfrom(w->fd, query.bytes, sizeof(query.bytes), 0, &route.client.sa, &size);
 
 	if (len < 0 || ask_home(q, route, &query, (size_t)len) < 0 || q->serial % BURST)
 		return;
@@ -86,12 +87,16 @@ static void on_query(struct ev_loop *loop, ev_io *w, int revents)
 
 static int listen_at(struct name_queries *q, const union socket_address *a)
 {
+	const struct in6_addr wanted = socket_address_ip(a);
 	struct name_server *s = q->servers;
 	_cleanup_fd_ int fd = -1;
 
-	for (; s < q->servers + q->server_count; s++)
-		if (!memcmp(&s->address, a, sizeof(*a)))
+	for (; s < q->servers + q->server_count; s++) {
+		const struct in6_addr ip = socket_address_ip(&s->address);
+
+		if (IN6_ARE_ADDR_EQUAL(&ip, &wanted))
 			return 0;
+	}
 	fd = q->server_count < NAME_SERVERS_MAX ? open_socket(a->sa.sa_family, true) : -ENOBUFS;
 	if (fd < 0)
 		return fd;
@@ -145,7 +150,7 @@ static void forge_reply(const struct route *r, const ProtobufCBinaryData *reply)
 	if (from.sa.sa_family == AF_INET6)
 		(void)socket_set_int(fd, IPPROTO_IPV6, IPV6_CHECKSUM,
 				     offsetof(struct udphdr, check));
-	if (bind(fd, &from.sa, sizeof(from)) == 0)
+	if (fd >= 0 && bind(fd, &from.sa, sizeof(from)) == 0)
 		(void)sendmsg(
 			fd,
 			&(struct msghdr){&to, sizeof(to), parts, .msg_iovlen = ARRAY_SIZE(parts)},
