@@ -142,7 +142,7 @@ static const struct stream_kind kinds[] = {
 	[KIND_SHARED_PIPE] = {.lends_pipe = true, .is_on_demand = true},
 	[KIND_SHARED_FILE] = {.lends_file = true, .is_relayed = true},
 	[KIND_UNTETHERED_FILE] = {.lends_file = true},
-	[KIND_CHILDS_FILE] = {.lends_pipe = true, .is_relayed = true},
+	[KIND_CHILDS_FILE] = {.lends_file = true, .is_relayed = true},
 	[KIND_OLD_INPUT] = {.is_on_demand = true},
 	[KIND_OLD_UNUSED] = {},
 };

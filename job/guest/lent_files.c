@@ -148,12 +148,17 @@ static void pack_numbers(const struct job_copy *c, struct streams *s, struct sna
 		pack_u32(p, n.list[i]);
 }
 
+static bool may_have_files(const Mosix__JobSpec *spec)
+{
+	return descriptor_spec_has_lent(spec) || (spec->automatic && spec->n_file_fds);
+}
+
 int lent_files_pack(const struct job_copy *c, struct streams *s, struct packer *p)
 {
 	_cleanup_snapshot_ struct snapshot *job = NULL;
 	int r;
 
-	if (!descriptor_spec_has_lent(c->spec))
+	if (!may_have_files(c->spec))
 		return 0;
 	job = snapshot_take(c->cgroup);
 	pack_u64(p, find_watched(c, s, job));
@@ -164,7 +169,7 @@ int lent_files_pack(const struct job_copy *c, struct streams *s, struct packer *
 
 void lent_files_unpack(const struct job_copy *c, struct unpacker *u)
 {
-	if (!descriptor_spec_has_lent(c->spec))
+	if (!may_have_files(c->spec))
 		return;
 	files.watched = unpack_u64(u);
 	for (size_t left = unpack_u8(u); left; left--)

@@ -755,13 +755,18 @@ int streams_put(struct streams *s, unsigned int stream, const void *data, size_t
 	return endpoint_put(s->ep, stream, data, len);
 }
 
+bool streams_is_posting(const struct streams *s)
+{
+	return endpoint_control_done_total(s->ep) < s->last_post;
+}
+
 static bool has_other_output(const struct streams *s, unsigned int stream)
 {
 	for (unsigned int i = 0; i < endpoint_stream_end(s->ep); i++)
 		if (i != stream && (is_output_pipe(s, i) || i == LINK_TTY_OUT) &&
 		    !endpoint_is_broken(s->ep, i) && find_end(s, i) > endpoint_taken(s->ep, i))
 			return true;
-	return endpoint_control_done_total(s->ep) < s->last_post;
+	return streams_is_posting(s);
 }
 
 bool streams_put_early(struct streams *s, unsigned int stream, const void *data, size_t len)

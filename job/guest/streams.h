@@ -120,6 +120,8 @@ bool streams_is_idle(const struct streams *s, unsigned int stream);
 bool streams_is_flushed(const struct streams *s);
 /* True once the deputy has all output of the ended job. */
 bool streams_is_finished(const struct streams *s);
+/* True until the deputy has taken the last post of a semaphore. */
+bool streams_is_posting(const struct streams *s);
 /* True while the job link reaches the deputy. */
 bool streams_has_path(const struct streams *s);
 

@@ -198,6 +198,27 @@ output_then_signal() {
 }
 try "output is there when the job's later signal arrives" output_then_signal
 
+post_at_home() {
+	gives '300 home' <<-'SH'
+		play <<-'PY'
+		import multiprocessing
+		posted, (news, tell), (turn, give) = multiprocessing.get_context("spawn").Semaphore(0), os.pipe(), os.pipe()
+		def work():
+		    mark("away"); await_file("back")
+		    for _ in range(300): posted.release(); os.write(tell, b"."); os.read(turn, 1)
+		    open("where", "w", buffering=1).write(where() + "\n")
+		pid, early = worker(work), 0; await_file("away"); os.set_blocking(news, False)
+		while subprocess.run(["mosixctl", "migrate", "-q", str(pid), "n1"], capture_output=True).returncode: pass
+		mark("back")
+		for _ in range(300):
+		    while not select.select([news], [], [], 0)[0]: pass
+		    os.read(news, 1); early += (taken := posted.acquire(False)); taken or posted.acquire(); os.write(give, b".")
+		os.waitpid(pid, 0); print(early, open("where").read().strip())
+		PY
+	SH
+}
+try "a child that has come home posts before its later output arrives" post_at_home
+
 free_port() {
 	gives '20 away' <<-'SH'
 		play <<-'PY'

@@ -269,6 +269,17 @@ duplicates() {
 }
 try "away, descriptors 1 and 2 can stand for each other, and share their flags" duplicates
 
+child_at_home() {
+	gives $'True\nTrue\nTrue\nTrue\nparent' <<-'SH'
+		mosix-run --spread --on n2,n3 --send job bash -c 'job "$0"; echo parent' 'for name in "123 ":
+		    say(os.path.samestat(os.fstat(1), os.stat("log")))
+		    if name != " ": stop(name)' >log 2>&1 &
+		move_child() { until mosixctl migrate -q "$(mosixctl ps --tree --json | grep -o '"job": "[^"]*' | tail -n 1 | cut -d'"' -f4)" "$1"; do :; done; }
+		at 1 move_child n1; at 2 move_child n3; at 3 move_child n1; wait $!; cat log
+	SH
+}
+try "a child's output is the same file at home and away" child_at_home
+
 full_disk() {
 	lab sh n1 sh -c 'mkdir -p /mnt/small && mount -t tmpfs -o size=64k,mode=777 small /mnt/small'
 	on_exit 'lab sh n1 umount -l /mnt/small; lab sh n1 rmdir /mnt/small'

@@ -763,8 +763,12 @@ static void on_settling(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
 	struct moment m = {.kind = MOMENT_BAD};
-	const int r = travel_settle(g->travel, &m.why);
+	int r = travel_settle(g->travel, &m.why);
 
+	/* A move would send its later output ahead of that. */
+	if (r == 0 && !job_copy_is_saving(&g->copy) && streams_is_posting(g->streams))
+		r = err_set(&m.why, -EAGAIN,
+			    "its deputy has yet to post a semaphore; is it stopped?");
 	if (r == -EAGAIN && clock_ms() < source.settles_until_ms) {
 		ev_timer_again(loop, w);
 		return;

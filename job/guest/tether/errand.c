@@ -92,8 +92,13 @@ void errand_start_call(struct errand *e, const struct held_call *what,
 {
 	e->result = (struct errand_result){*what, -ESRCH, false, *call};
 	e->serial++;
-	if (streams_call(e->streams, call->kind, call->args) >= 0)
-		e->state = ERRAND_AT_DEPUTY;
+	if (streams_call(e->streams, call->kind, call->args) < 0)
+		return;
+	e->state = ERRAND_AT_DEPUTY;
+	/* A post has no result, so a harmless call follows it. */
+	if (call->kind == LINK_CALL_POST &&
+	    streams_call(e->streams, LINK_CALL_VALUE, call->args) < 0)
+		(void)errand_take_result(e, 0);
 }
 
 void errand_start_kill(struct errand *e, const struct held_call *what, bool is_for_group)
@@ -130,7 +135,7 @@ bool errand_take_result(struct errand *e, int64_t result)
 
 	if (e->state != ERRAND_AT_DEPUTY)
 		return false;
-	e->result.value = result;
+	e->result.value = e->result.call.kind == LINK_CALL_POST ? 0 : result;
 	/* Another user's process at home may happen to have the PID of one in a job. */
 	if (call->number == SYS_kill && (pid_t)call->args[0] > 0 &&
 	    (result == -ESRCH || (result == -EPERM && (uint32_t)call->args[1])))

@@ -522,7 +522,7 @@ void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m)
 		advance(t);
 }
 
-/* A post cannot fail, so the job need not wait for it. */
+/* A post cannot fail. The job waits for it only at home, where no barrier holds its next step. */
 static void judge_for_deputy(struct tether *t, struct call *c)
 {
 	const bool is_for_deputy = deputy_call_translate(&t->input, &c->what, &c->for_deputy);
@@ -541,7 +541,7 @@ static void judge_for_deputy(struct tether *t, struct call *c)
 		let_go_on(t, c);
 	else if (deputy_call_is_lock(c->what.number))
 		(void)call_queue_answer(&t->queue, c, -ENOLCK, 0);
-	else if (c->for_deputy.kind == LINK_CALL_POST)
+	else if (c->for_deputy.kind == LINK_CALL_POST && !job_copy_is_at_home(t->copy))
 		(void)call_queue_answer(
 			&t->queue, c,
 			streams_call(t->streams, LINK_CALL_POST, c->for_deputy.args) < 0
