@@ -58,33 +58,29 @@ static pid_t find_holder(const struct search *s, uint32_t inode)
 	return at && proc_ns_pid(at->pid, &inner) == 0 ? inner : 0;
 }
 
-/* A call for the address that stands for all goes to loopback. */
+/* Linux takes a call for 0.0.0.0 or :: as one for loopback. */
 static struct in6_addr wanted_address(const struct service *w)
 {
 	const uint32_t v4_loopback = htonl(INADDR_LOOPBACK);
-	struct in6_addr a = address_mapped(w->name);
+	const struct in6_addr a =
+		address_of(w->name_len == sizeof(a) ? AF_INET6 : AF_INET, w->name);
 
-	if (w->name_len == sizeof(a))
-		memcpy(&a, w->name, sizeof(a));
 	if (!address_is_any(&a))
 		return a;
 	return IN6_IS_ADDR_V4MAPPED(&a) ? address_mapped(&v4_loopback) : in6addr_loopback;
 }
 
-/* As in the kernel, a socket with the very address goes before one with all. */
+/* As in the kernel, a socket that is bound to the wanted address wins over a wildcard. */
 static int match_ip_socket(void *arg, const struct sock_diag_report *report)
 {
 	const struct inet_diag_msg *m = report->head;
 	const uint8_t *is_v6_only = sock_diag_attribute(report, INET_DIAG_SKV6ONLY, 1, nullptr);
 	struct search *s = arg;
 	const struct in6_addr wanted = wanted_address(s->wanted);
-	struct in6_addr own = address_mapped(m->id.idiag_src);
-	bool has_family;
+	const struct in6_addr own = address_of(m->idiag_family, m->id.idiag_src);
+	const bool has_family = IN6_IS_ADDR_V4MAPPED(&wanted) ? !is_v6_only || !*is_v6_only
+							      : !IN6_IS_ADDR_V4MAPPED(&own);
 
-	if (m->idiag_family == AF_INET6)
-		memcpy(&own, m->id.idiag_src, sizeof(own));
-	has_family = IN6_IS_ADDR_V4MAPPED(&wanted) ? !is_v6_only || !*is_v6_only
-						   : !IN6_IS_ADDR_V4MAPPED(&own);
 	if (ntohs(m->id.idiag_sport) == s->wanted->number && has_family &&
 	    (IN6_ARE_ADDR_EQUAL(&own, &wanted) || (address_is_any(&own) && !s->found_inode)))
 		s->found_inode = m->idiag_inode;

@@ -12,14 +12,6 @@
 #include "common/fd.h"
 #include "common/system/sock_diag.h"
 
-static struct in6_addr address_of(int family, const uint32_t words[4])
-{
-	struct in6_addr a;
-
-	memcpy(&a, words, sizeof(a));
-	return family == AF_INET ? address_mapped(words) : a;
-}
-
 static int add_row(void *arg, const struct sock_diag_report *report)
 {
 	const struct inet_diag_msg *d = report->head;

@@ -30,6 +30,15 @@ static inline struct in6_addr address_mapped(const void *ipv4)
 	return a;
 }
 
+static inline struct in6_addr address_of(int family, const void *bytes)
+{
+	struct in6_addr a = address_mapped(bytes);
+
+	if (family == AF_INET6)
+		memcpy(&a, bytes, sizeof(a));
+	return a;
+}
+
 static inline bool address_is_loopback(const struct in6_addr *a)
 {
 	return IN6_IS_ADDR_V4MAPPED(a) ? a->s6_addr[12] == IN_LOOPBACKNET : IN6_IS_ADDR_LOOPBACK(a);

@@ -39,15 +39,14 @@ static struct tcp_socket socket_from(const struct sock_diag_report *report)
 	const void *cgroup =
 		sock_diag_attribute(report, INET_DIAG_CGROUP_ID, sizeof(uint64_t), NULL);
 	struct tcp_socket s = {
-		.port = {address_mapped(m->id.idiag_src), m->id.idiag_sport, v6_only && *v6_only},
+		.port = {address_of(m->idiag_family, m->id.idiag_src), m->id.idiag_sport,
+			 v6_only && *v6_only},
 		.device = m->id.idiag_if,
 		.uid = m->idiag_uid,
 		.state = m->idiag_state,
 		.is_open = m->idiag_inode != 0,
 	};
 
-	if (m->idiag_family == AF_INET6)
-		memcpy(&s.port.address, m->id.idiag_src, sizeof(s.port.address));
 	if (cgroup)
 		memcpy(&s.cgroup, cgroup, sizeof(s.cgroup));
 	return s;

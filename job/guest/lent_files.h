@@ -2,8 +2,7 @@
 /*
  * At home a job has the deputy's own open file in place of each stream that the deputy would copy
  * to a regular file, as after "2>&1". So a write is in the file when it returns, at the offset that
- * the job shares with the deputy and its callers. The table in descriptor_spec.c says which these
- * are.
+ * the job shares with the deputy and its callers. stream_kind.lends_file marks these streams.
  *
  * The stream stays idle and open until the job ends or leaves. Our searches skip the file, and a
  * dump takes it for the stream's pipe (common/files/lent_file.h). Away from home, the job has a

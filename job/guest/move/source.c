@@ -765,7 +765,7 @@ static void on_settling(struct ev_loop *loop, ev_timer *w, int revents)
 	struct moment m = {.kind = MOMENT_BAD};
 	int r = travel_settle(g->travel, &m.why);
 
-	/* A move would send its later output ahead of that. */
+	/* The next copy would send the job's later output ahead of a post that is under way. */
 	if (r == 0 && !job_copy_is_saving(&g->copy) && streams_is_posting(g->streams))
 		r = err_set(&m.why, -EAGAIN,
 			    "its deputy has yet to post a semaphore; is it stopped?");

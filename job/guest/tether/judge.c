@@ -266,7 +266,7 @@ static void judge_ip_connect(struct trial *t)
 	const unsigned int port = ntohs(t->address.ip.in.sin_port);
 	bool is_udp;
 
-	/* Such a socket reaches nothing else. */
+	/* A socket of the private net reaches only the name server. */
 	if (has_query_socket(t)) {
 		if (!take_query(t))
 			*t->verdict = (struct verdict){VERDICT_DONE, .result = -ENETUNREACH};
