@@ -206,15 +206,19 @@ static bool take_datagram(struct trial *t, int fd)
 {
 	struct name_query *n = t->name;
 	const ssize_t len = read_datagram(t, n->query.bytes, sizeof(n->query.bytes));
+	const struct in6_addr server = socket_address_ip(&n->query.server);
 	struct in6_addr own = socket_address_ip(&n->client);
 	socklen_t size = sizeof(n->client);
 
+	if (address_is_any(&own))
+		own = server;
+	/* Root forges the reply, so that must not leave this machine. */
+	if (!address_is_loopback(&server) || !address_is_loopback(&own))
+		return false;
 	if (len <= 0 || (size_t)len > sizeof(n->query.bytes) ||
 	    (!n->client.in.sin_port && (bind(fd, &n->client.sa, sizeof(n->client)) < 0 ||
 					getsockname(fd, &n->client.sa, &size) < 0)))
 		return false;
-	if (address_is_any(&own))
-		own = socket_address_ip(&n->query.server);
 	n->client = socket_address_make(&own, n->client.in.sin_port);
 	n->len = (size_t)len;
 	return true;
