@@ -581,6 +581,8 @@ struct deputy_end deputy_run(struct deputy *d)
 	/* The caller of a restored job is not the one that it remembers. */
 	if (!d->opts->restore)
 		follow_parent(d);
+	if (d->opts->automatic && d->opts->automatic->split)
+		check(d, endpoint_control_put(d->ep, LINK_BEGIN, 0, nullptr, 0));
 	if (!d->own_error)
 		process_pending(d);
 	while (!is_finished(d))

@@ -70,6 +70,7 @@ struct streams {
 
 	uint64_t flushed[LINK_STREAM_END]; /* the last call waits for this much of each output */
 	uint64_t last_post;                /* the number of that control message */
+	bool has_begun;                    /* LINK_BEGIN has come */
 	bool has_signalled; /* since the last result, which must not overtake that signal */
 	bool must_tell;     /* the deputy must get all control messages before the job's end */
 
@@ -842,6 +843,7 @@ void streams_take_messages(struct streams *s)
 		if (f.kind == LINK_RESULT && s->has_signalled)
 			streams_await_signal(s);
 		s->has_signalled |= f.kind == LINK_SIGNAL;
+		s->has_begun |= f.kind == LINK_BEGIN;
 		if (f.kind == LINK_SIGNAL)
 			s->handlers->on_signal(s->arg, f.arg & (uint16_t)~LINK_SIGNAL_GROUP,
 					       f.arg & LINK_SIGNAL_GROUP);
@@ -891,9 +893,9 @@ void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd)
 	lane_path_up(s->lane);
 }
 
-bool streams_has_path(const struct streams *s)
+bool streams_has_begun(const struct streams *s)
 {
-	return s->path_up;
+	return s->has_begun;
 }
 
 static void take_frame(struct streams *s, const struct chan_frame *f)

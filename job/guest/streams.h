@@ -122,8 +122,8 @@ bool streams_is_flushed(const struct streams *s);
 bool streams_is_finished(const struct streams *s);
 /* True until the deputy has taken the last post of a semaphore. */
 bool streams_is_posting(const struct streams *s);
-/* True while the job link reaches the deputy. */
-bool streams_has_path(const struct streams *s);
+/* True once a split process has a deputy, and the input that was waiting for it. */
+bool streams_has_begun(const struct streams *s);
 
 /* These handle LinkUp (and take its @fd), LinkDown and a frame that came through the daemon. */
 void streams_link_up(struct streams *s, const Mosix__LinkUp *m, int fd);

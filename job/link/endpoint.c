@@ -569,6 +569,7 @@ int endpoint_receive(struct endpoint *ep, const struct link_frame *f)
 	case LINK_CALL:
 	case LINK_RESULT:
 	case LINK_DESCENDANT:
+	case LINK_BEGIN:
 		return receive_control(ep, f);
 	case _LINK_KIND_MAX:
 		break;

@@ -49,6 +49,7 @@ static const struct {
 	[LINK_CALL] = {1, 8 * LINK_CALL_WORDS, 8 * LINK_CALL_WORDS},
 	[LINK_RESULT] = {1, 8, 8},
 	[LINK_DESCENDANT] = {1, 4, 4},
+	[LINK_BEGIN] = {1, 0, 0},
 };
 
 int link_frame_unpack(const uint8_t *body, size_t len, uint64_t *ret_job, uint32_t *ret_gen,

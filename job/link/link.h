@@ -45,6 +45,7 @@
  *   a job that runs gets no signal.
  * - GROUND: arg is 1 if the deputy is in the foreground of the user's terminal. If it is 0, the job
  *   must be in the background of its own terminal too.
+ * - BEGIN: the deputy of a split process has sent the input that was waiting; the process may run.
  * - KILLED: the answer to KILL; arg is 0 or the errno.
  *
  * From the guest to the deputy:
@@ -160,6 +161,7 @@ enum link_kind {
 	LINK_CALL,
 	LINK_RESULT,
 	LINK_DESCENDANT,
+	LINK_BEGIN,
 	_LINK_KIND_MAX,
 };
 

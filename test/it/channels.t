@@ -77,6 +77,24 @@ counts() {
 }
 try "a child learns how much waits in a pipe that it shares" counts
 
+# The worker looks all the time, and so also in its first moment on n2.
+after_split() {
+	gives '60000 60000 60000 60000 60000 60000' <<-'SH'
+		play <<-'PY'
+		def work():
+		    least = 60000
+		    while True:
+		        for _ in range(5000): least = min(least, int.from_bytes(fcntl.ioctl(reader, termios.FIONREAD, bytes(4)), "little"))
+		        if where() == "away": return least
+		for turn in range(6):
+		    reader, writer = os.pipe(); os.write(writer, bytes(60000)); os.close(writer)
+		    if not (pid := os.fork()): print(work(), end=" " * (turn < 5)); os._exit(0)
+		    os.close(reader); os.waitpid(pid, 0)
+		PY
+	SH
+}
+try "a worker that has just left finds the input that was waiting" after_split
+
 # ------------------------------------------------------------------ output pipes
 
 unread_lines() {

@@ -367,7 +367,7 @@ static void on_deputy_timer(struct ev_loop *loop, ev_timer *w, int revents)
 	struct guest *g = w->data;
 	const bool is_running = job_copy_is_running(&g->copy);
 
-	if (is_running && !streams_has_path(g->streams) && ev_now(loop) < destination.thaws_at)
+	if (is_running && !streams_has_begun(g->streams) && ev_now(loop) < destination.thaws_at)
 		return;
 	ev_timer_stop(loop, w);
 	if (is_running && !freeze_mark_is_set(g->copy.cgroup, MARK_MEMORY))
@@ -376,7 +376,7 @@ static void on_deputy_timer(struct ev_loop *loop, ev_timer *w, int revents)
 
 /*
  * Until the original of a split process has become its deputy, a signal meets the handlers that it
- * had at the dump. So the process must not set others yet.
+ * had at the dump. So the process must not set others yet. It would not find its input either.
  */
 static void thaw_when_deputy_is_there(struct guest *g)
 {
