@@ -47,7 +47,6 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/startup.h"
-#include "daemon/home/warnings.h"
 #include "daemon/home/ways.h"
 #include "daemon/memory/guard.h"
 #include "daemon/memory/subscriptions.h"
@@ -201,7 +200,6 @@ void mosixd_free(struct mosixd *d)
 	accounts_free(d);
 	jobs_free(d);
 	admission_free();
-	warnings_free();
 	ways_free();
 	queue_free();
 	copies_free(d);

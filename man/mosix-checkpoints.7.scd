@@ -35,8 +35,9 @@ it does not save a job that is ending.
 
 Only the job's user can restore it. End the original job first; otherwise both jobs write to the same files.
 
-A restore brings back the job's processes, memory, own _/dev/shm_, and its position in each open file. It tells you what
-it does to your files. For a detached job, these lines go to its output and to *mosixctl explain*.
+A restore brings back the job's processes, its memory, also that in _/dev/shm_, and its position in each open file. It tells you
+what it does to your files. For a detached job, these lines go to its output and to *mosixctl explain*. System V objects come back
+only if the job has *--own-ipc*.
 
 A job that was saved at home is restored there, unless you ask for other nodes or for the queue. Use *--node* if
 home lacks the memory.
@@ -110,7 +111,7 @@ Copy important results yourself before a restore, because it makes no copy of th
 ## Temporary files
 
 A checkpoint also holds the files and directories that the job has made and closed in _/tmp_,
-_/var/tmp_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. With
+_/var/tmp_, _/dev/shm_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. With
 *--roll-back* it resets only those that are temporary and private, as *mktemp*(1) makes them.
 
 The checkpoint finds these files by their names in the job's memory. It may miss a name that the job computes anew,
@@ -120,7 +121,7 @@ looks for, such as a stop file or another program's lock. So check what the rest
 ## Pipes, sockets and watches
 
 A checkpoint holds named pipes with their unread data, unix sockets and *inotify*(7) watches. The job misses the
-events and data that came between checkpoint and restore.
+events and data that came between checkpoint and restore. A job with watches is restored at home.
 
 # VERIFYING
 

@@ -124,17 +124,17 @@ the file later.
 
 Without locks, only the processes of one node can share a file's pages. So a job comes home to map a file
 that another node writes too. If it cannot come, *mmap*(2) fails, and *mosix-run* says why. A job also comes when a
-program at home maps its file, but only if home has Linux 6.14 and ext4, XFS or btrfs. MAPPINGS in *mosix-mfs*(8)
-covers the other cases.
+program at home maps its file to write, or opens it on tmpfs, as in _/dev/shm_. MAPPINGS in *mosix-mfs*(8) covers other programs.
 
 A mapping shows what other nodes write with *write*(2) only later, or after *fstat*(2) or a lock. Until then,
-storing the value that the mapping already shows has no effect. *mosix-run* warns of such a writer, but may miss a brief one.
+storing the value that the mapping already shows has no effect. A job that only reads the mapping comes home for such a
+writer, but may miss a brief one.
 
 # DATABASES
 
 SQLite works from several nodes at once, both with a rollback journal and in WAL mode. LMDB works on
-one node at a time. A database server such as PostgreSQL runs as one job and moves with all of its
-processes.
+one node at a time. A database server such as PostgreSQL runs as one job. It stays at home, unless it has
+*--own-ipc*.
 
 If the device or inode number of an open file changes, SQLite refuses to write or loses committed rows, and
 gfortran's second OPEN overwrites the earlier records. A job keeps the numbers of its home's files, so it can move

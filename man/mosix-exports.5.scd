@@ -44,7 +44,7 @@ If a node makes a directory in *same_trees* (*mosixd.conf*(5)) read-only for a h
 it there. If it restricts the directory in any other way, they use their home's instead.
 
 The rules also apply to this node's own jobs while they run on other nodes. A job cannot run on a
-node that may not read _/usr_ or _/etc_. A job that writes to a tree cannot move to a node for which
+node that may not read _/usr_ or _/etc_, or write to _/dev/shm_. A job that writes to a tree cannot move to a node for which
 that tree is read-only.
 
 Other nodes can enter and list the directories that lead to an offered tree. They cannot rename a

@@ -58,9 +58,8 @@ Without locks, only one of the nodes that write a file can map it:
   Where the kernel cannot refuse the mapping, the open fails with EBUSY instead, unless it has O_TRUNC or comes before the
   other mapping.
 - On the server, *mmap*(2) fails with EBUSY if a client has the file open for reading and writing. That needs Linux 6.14
-  and ext4, XFS or btrfs. *Otherwise the two programs do not see each other's changes.* Start them with
-  *mosix-run -h*, or set *guard_opens* in *mosixd.conf*(5). That setting misses opens with O_APPEND, with *openat2*(2),
-  through io_uring or by 32-bit programs.
+  and ext4, XFS or btrfs. Otherwise an open for reading and writing fails with EPERM while a client has the file mapped.
+  That misses opens with O_APPEND, with *openat2*(2), through io_uring or by 32-bit programs, and all on a network file system.
 
 # UNREACHABLE NODES
 

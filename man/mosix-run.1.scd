@@ -91,7 +91,7 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 
 *--restore* _FILE_
 	Start a new job from the checkpoint _FILE_. It keeps the saved job's network, its ports, and
-	the options *--home*, *--spread*, *--home-shm* and *--renumber-files*. Repeat all other options: without
+	the options *--home*, *--spread*, *--own-ipc*, *--own-shm* and *--renumber-files*. Repeat all other options: without
 	*--checkpoint-every*, the new job is not saved.
 
 ## Choose where the job runs
@@ -100,8 +100,7 @@ By default a job starts at home if the load there is low, and otherwise on the b
 and free memory.
 
 *-h*, *--home*
-	Run the job at home and keep it there. It shares the System V IPC of its home,
-	unless it has *--checkpoint-every* or *--own-ipc*.
+	Run the job at home and keep it there.
 
 *-n*, *--node* _NODE_
 	Start the job on _NODE_, which is *home* or a number, name or address.
@@ -255,16 +254,15 @@ and free memory.
 	numbers of its files. A program that installs a *seccomp*(2) listener needs this option.
 
 *--own-ipc*
-	With *--home*: give the job its own System V IPC, as other jobs have. A checkpoint cannot hold home's.
-
-*--home-shm*
-	Give the job the _/dev/shm_ of its home instead of its own. A program that shares files there needs
-	this. It is implied if _/dev/shm_ appears in the command, the directory, *--output*, *$TMPDIR*, or the
-	first 32 KiB of the command's shell script.
+	Give the job its own System V IPC, so that it can use that on any node, and in checkpoints. No other program can reach
+	its objects. *--resident* and *--no-tether* imply this, except with *--home*.
 
 *--own-shm*
-	Give the job its own _/dev/shm_ even if the command names it, as for fast temporary files.
+	Give the job its own _/dev/shm_, which moves with it. Away from home, that is much faster, as for a data loader.
 	Files that remain at the job's end are copied to home's _/dev/shm_.
+
+*--home-shm*
+	Give even a resident job the _/dev/shm_ of its home. It has that anyway if it starts in that directory.
 
 *--renumber-files*
 	Let the job move although its open files get other device or inode numbers. That can cost data; see

@@ -67,8 +67,8 @@ Each job runs in its own container.
 - *kill*(2) reaches the user's processes at home and in other jobs. A detached job reaches only
   those in jobs, and gets EPERM for the others.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
-- _/dev/shm_ is the job's own, unless it has *--spread* or *--home-shm*. When the job ends, its files there go
-  to the _/dev/shm_ of home.
+- _/dev/shm_ and System V IPC are those of home. A job comes home to use System V IPC; if it cannot, the call fails with
+  ENOSYS. A resident job has its own; see also *--own-shm* and *--own-ipc*.
 - _/run_ is the job's own, so the job cannot reach the daemons whose sockets lie there. _/run/lock_ and
   _/run/user/UID_ are those of home.
 - The host name, users and groups are those of home.
@@ -85,7 +85,7 @@ A job reaches the servers on its home's loopback and unix sockets, such as a dat
 such connections move with the job. The server sees the process ID of *mosix-run*. As on a network, a write
 returns before its data arrive.
 
-A job comes home if it needs more than that, for example to listen, to send datagrams or to use a named
+A job comes home if it needs more than that, for example to listen, to send datagrams, to watch a file or to use a named
 pipe. A detached job comes home for any such connection. *mosixctl explain* says why it came. If the job cannot
 come, *mosix-run* says so. A call for a server then fails with EHOSTUNREACH; any other is made on the job's node.
 
@@ -148,13 +148,13 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 |  Compares them with *--no-tether*
 :  A move changes all of them. Away, home's disks look like one device, and inode numbers have 64 bits, which
    JavaScript and *awk*(1) round. A 32-bit program without large file support gets EOVERFLOW.
-   You are warned only of well-known programs, such as *find -xdev* and *tail -F*.
+   You are warned only of well-known programs, such as *find -xdev*.
 |  Needs a file system that home has mounted after the job's start
 :  It gets the mount a moment later. Until the next move, that mount has the *noexec* and *nosymfollow* flags of its
    parent. At home, it may miss a mount of _/mfs_, of a single file, or one that its user could not reach at first.
    Away, it misses mounts below _same_trees_.
-|  Watches files with *inotify*(7)
-:  Away, it gets no event for opening or reading, and may get IN_ATTRIB instead of IN_CREATE. A move or a new
+|  Watches files with *inotify*(7), and cannot come home
+:  It gets no event for opening or reading, and may get IN_ATTRIB instead of IN_CREATE. A new
    watch may repeat the latest events, also for the file's other watchers on that node, and may delay the next ones.
 |  Uses a directory that its user may not search
 :  Away, calls may report another error. If the job itself removes that permission, names in the directory work
@@ -174,8 +174,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :< *Then*
 |  Looks for a process, or others look for it
 :  The job finds only its own processes in _/proc_. A program outside jobs finds only a job's first process, and none
-   of a detached job, so it takes their PID files for stale. Do not start a server as a job, and then again without
-   *mosix-run*: PostgreSQL would run twice and lose rows.
+   of a detached job, so it takes their PID files for stale.
 |  Signals a process outside the job
 :  Only *kill*(2) with the ID of one process works; a process group or a pidfd does not. The call reaches only the
    first 130,000 processes of another job, and fails with EPERM if that job's node does not answer.
@@ -188,10 +187,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  It gets 1, even under a subreaper. The parent of a restored job does not end.
 |  Opens a named pipe without waiting (O_RDWR, O_NONBLOCK)
 :  It comes home for that. If it has *--lock*, or you move it away again, no data passes between it and home's processes.
-   It does not come for a pipe in its own _/dev/shm_.
-|  Uses System V IPC or named semaphores
-:  They are the job's own, so they neither reach nor keep out other programs, and X11 windows may show wrong pixels.
-   You are warned only of some clashes. Use *-h*, and *--home-shm* for named semaphores.
+|  Lists System V objects in _/proc_, as *ipcs*(1) does
+:  Away, it finds none.
 |  Connects a UDP socket to localhost before its server has started, or is restored with such a socket
 :  Away, the datagrams of that socket stay on the node.
 |  Writes to the system log
@@ -290,6 +287,7 @@ most obstacles beforehand. These are the common ones:
 - a deleted directory, a deleted file above 1 GiB, or a file that was rotated;
 - a terminal that the job has made, until its other end has been opened, and while Ctrl-S stops it;
 - a *poll*(2) or *usleep*(3) in which the job was stopped and continued, until its time is up;
+- an *inotify*(7) watch, an attached System V segment of home, or a semaphore that the job may hold with SEM_UNDO;
 - a debugger, or namespaces of the job's own.
 
 Locks usually move with the job, and are never free meanwhile. Balancing does not move a job that listens

@@ -181,11 +181,6 @@ The limits need the *memory*, *pids* and *cpu* controllers of control groups. No
 
 # [FILES]
 
-*guard_opens* = *yes* | *no*
-	With *yes*, programs here cannot open a file for reading and writing (EPERM) while another node has it
-	mapped. The mapping of a job that can come home does not count. The setting protects the file on kernels that cannot
-	refuse a second mapping (MAPPINGS in *mosix-mfs*(8)). It applies to files that other nodes open from then on. Default: *no*.
-
 *sealed_trees* = *yes* | *no*
 	With *yes*, this node's new jobs read its _/usr_, _/etc_ and _/opt_ through a faster mount
 	on other nodes, if their user can change nothing in that tree. The log names any file that

@@ -174,7 +174,7 @@ static int choose_files(struct save_files *s, int root)
 			continue;
 		}
 		if (c->file->size > room && !is_of_mosix(c->file) && !is_semaphore(c->file) &&
-		    !may_be_overwritten(s, c->file)) {
+		    !kept_is_shared_memory(c->file) && !may_be_overwritten(s, c->file)) {
 			leave_out(s, c->file, "too large for --keep-files");
 			continue;
 		}

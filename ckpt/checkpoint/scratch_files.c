@@ -335,6 +335,8 @@ int scratch_files_add(const struct saved_job *job)
 	r = n < 0 ? n : add_top(&s, "/tmp", true);
 	if (r == 0)
 		r = add_top(&s, "/var/tmp", true);
+	if (r == 0)
+		r = add_top(&s, "/dev/shm", true);
 	for (int i = 0; r == 0 && i < n; i++)
 		r = add_tops_of(&s, pids[i]);
 	if (r == 0)

@@ -31,10 +31,6 @@ static const struct advice {
 	{"name-less external socket", "the job is connected to a process outside of it", NULL},
 	{"ghost file", "a deleted file that is still open is too large: close it", NULL},
 	{"outside of its pid namespace", "a process belongs to a session outside of the job", NULL},
-	{"doesn't live in IPC ns",
-	 "the job has attached System V shared memory of its home: start "
-	 "it with --own-ipc, and without --spread",
-	 NULL},
 	{"Unable to freeze cgroup", "a process cannot be frozen: try again later", NULL},
 	{"already traced", "a debugger or strace is attached: end it", NULL},
 	{"Unable to interrupt", "a debugger or strace is attached: end it", NULL},

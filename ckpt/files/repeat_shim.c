@@ -111,6 +111,7 @@ static const struct rule rules[] = {
 	ALWAYS(sched_setaffinity),
 	ALWAYS(sched_getaffinity),
 	ALWAYS(epoll_ctl),
+	ALWAYS(inotify_add_watch),
 	IF_BITS(openat, 2, O_ACCMODE, O_RDWR),
 	IF_SET(openat, 2, O_NONBLOCK),
 	ALWAYS(fchownat),

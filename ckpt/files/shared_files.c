@@ -396,7 +396,7 @@ static int map_for_a_moment(void *place)
 	void *page;
 
 	if (fd < 0)
-		return fd == -EPERM ? -EBUSY : fd; /* see guard_opens in mosixd.conf(5) */
+		return fd == -EPERM ? -EBUSY : fd; /* from the gate for opens */
 	page = mmap(NULL, 1, PROT_READ, MAP_SHARED, fd, 0);
 	/* cppcheck-suppress nullPointerOutOfMemory ; mmap() fails with MAP_FAILED */
 	return page == MAP_FAILED ? -errno : munmap(page, 1);

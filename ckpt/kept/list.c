@@ -18,6 +18,8 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 #include "common/net/message.h"
 #include "common/word_list.h"
 
@@ -200,6 +202,12 @@ bool kept_is_own_semaphore(const Kept__File *f)
 
 	return f->uses & KEPT_OVERWRITES && f->size == sizeof(sem_t) &&
 	       word_list_has_prefix_of(starts, f->path);
+}
+
+bool kept_is_shared_memory(const Kept__File *f)
+{
+	return f->uses & KEPT_MAPS && f->uses & KEPT_OVERWRITES &&
+	       path_is_within(f->path, OWN_SHM_USUAL);
 }
 
 bool kept_may_be_of_others(const Kept__File *f)

@@ -76,6 +76,8 @@ bool kept_has_contents(const Kept__File *f);
 bool kept_is_program(const Kept__File *f);
 /* True for a semaphore to which Python has given a random name. It is a part of the job's state. */
 bool kept_is_own_semaphore(const Kept__File *f);
+/* True for a file in /dev/shm that the job has mapped to write. That is a part of its memory. */
+bool kept_is_shared_memory(const Kept__File *f);
 /* True if only a name in the job's memory suggests that the job has made it. */
 bool kept_may_be_of_others(const Kept__File *f);
 /* True for two names of one regular file. */

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/inotify.h>
 #include <sys/socket.h>
 #include <sys/sysmacros.h>
 #include <sys/un.h>
@@ -99,24 +98,19 @@ static void check_file(struct look *l, struct holding *h, const char *info)
 	}
 }
 
-static bool watches_names(struct holding *h)
+bool descriptors_is_watching(struct holding *h)
 {
-	for (const char *p = holding_info(h); p && (p = strstr(p, "\ninotify wd:")); p++)
-		if (number_after(p, " mask:", 16) & IN_CREATE)
-			return true;
-	return false;
+	const char *info = holding_is(h, "anon_inode:inotify") ? holding_info(h) : nullptr;
+
+	return info && strstr(info, "\ninotify wd:");
 }
 
 static void check_watcher(struct look *l, struct holding *h)
 {
 	struct holding *polled;
 
-	if (look_wants(l, RESOURCE_WATCHED_NAMES) && holding_is(h, "anon_inode:inotify") &&
-	    watches_names(h)) {
-		l->result->watches_names = true;
-		if (l->job->is_at_home && !l->job->keeps_numbers)
-			look_report(l, RESOURCE_WATCHED_NAMES, h, NULL);
-	}
+	if (look_wants(l, RESOURCE_WATCH) && descriptors_is_watching(h))
+		look_report(l, RESOURCE_WATCH, h, NULL);
 	if (look_wants(l, RESOURCE_POLLED_FILE) && !l->job->is_at_home &&
 	    holding_is(h, "anon_inode:[eventpoll]") && (polled = polled_files_find(h)))
 		look_report(l, RESOURCE_POLLED_FILE, polled, NULL);

@@ -20,5 +20,7 @@ enum sharing {
 /* Checks the descriptors of @p with their locks, and its shared mappings. */
 void descriptors_check(struct look *l, struct remote_locks *remote, struct job_process *p);
 enum sharing descriptors_sharing(struct holding *mapping);
+/* True for a descriptor of inotify that has a watch. */
+bool descriptors_is_watching(struct holding *h);
 
 #endif

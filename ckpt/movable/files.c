@@ -4,10 +4,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -23,7 +21,6 @@
 #include "common/system/cpu_mask.h"
 
 #define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
-#define READ_MS 200              /* how long a program may take to read its inotify events */
 
 /* ------------------------------------------------------------------ paths */
 
@@ -175,30 +172,6 @@ static void check_lease(struct look *l, struct holding *h)
 		look_report(l, RESOURCE_BREAKING_LEASE, h, NULL);
 }
 
-/*
- * criu drops unread events, and a move repeats only the most recent ones. So the program must be
- * reading them: its queue is empty, or shrinks soon.
- */
-static void check_inotify(struct look *l, struct holding *h)
-{
-	_cleanup_fd_ int copy = tasks_copy_fd(h->pid, h->number);
-	char name[sizeof("anon_inode:inotify")] = "";
-	int before = 0, now;
-
-	/* The process may have reused the number, and other files answer FIONREAD too. */
-	if (copy < 0 || readlink(fd_link(copy).s, name, sizeof(name) - 1) < 0 ||
-	    strcmp(name, "anon_inode:inotify") != 0)
-		return;
-	for (int ms = 0; ms <= READ_MS; ms++, before = now) {
-		if (ioctl(copy, FIONREAD, &now) < 0 || !now || now < before)
-			return;
-		if (l->result->count)
-			break; /* the job stays anyway */
-		(void)poll(NULL, 0, 1);
-	}
-	look_report(l, RESOURCE_STUCK_EVENTS, h, NULL);
-}
-
 /* criu finds a watched file through a mount of its device, but does not see later mounts. */
 static void check_watches(struct look *l, struct holding *h)
 {
@@ -213,10 +186,8 @@ static void check_anon_inode(struct look *l, struct holding *h, const char *name
 {
 	if (has_prefix(name, "[pidfd]"))
 		check_pidfd(l, h);
-	if (has_prefix(name, "inotify")) {
+	if (has_prefix(name, "inotify"))
 		check_watches(l, h);
-		check_inotify(l, h);
-	}
 	for (size_t i = 0; i < ARRAY_SIZE(anon_inode_kinds); i++) {
 		if (!has_prefix(name, anon_inode_kinds[i].name))
 			continue;

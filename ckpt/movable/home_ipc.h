@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Guesses whether a family's processes use System V IPC. The caller is in their ipc namespace. */
+/* Guesses whether a job's processes use System V IPC. The caller is in their ipc namespace. */
 #ifndef MOSIX_CKPT_MOVABLE_HOME_IPC_H
 #define MOSIX_CKPT_MOVABLE_HOME_IPC_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Looks at a child's mappings and descriptors, and at home's System V IPC; see home_ties.h. */
+/* Looks at a job's mappings and descriptors, and at home's System V IPC; see home_ties.h. */
 #include "ckpt/movable/home_ties.h"
 
 #include <fcntl.h>
@@ -49,6 +49,16 @@ static void check_undo(struct look *l)
 		if (process_pid(p) != l->job->init &&
 		    home_ipc_may_undo(process_pid(p), l->job->uid))
 			look_report_process(l, RESOURCE_HOME_SEMAPHORE, process_pid(p), NULL);
+}
+
+static void check_segments(struct look *l)
+{
+	for (struct holding *h = NULL; snapshot_next(l->snapshot, HOLDS_MAPPING, &h);) {
+		if (h->mapping->shared && holding_is(h, "/SYSV")) {
+			look_report(l, RESOURCE_HOME_SEGMENT, h, NULL);
+			return;
+		}
+	}
 }
 
 /* ------------------------------------------------------------------ descriptors */
@@ -151,12 +161,16 @@ void home_ties_check(struct look *l)
 {
 	size_t count;
 
-	if (!l->job->is_automatic_child || !l->job->is_at_home)
+	if (!l->job->is_at_home)
+		return;
+	if (l->job->has_home_ipc && look_wants(l, RESOURCE_HOME_SEGMENT))
+		check_segments(l);
+	if (l->job->has_home_ipc && look_wants(l, RESOURCE_HOME_SEMAPHORE))
+		check_undo(l);
+	if (!l->job->is_automatic_child)
 		return;
 	if (look_wants(l, RESOURCE_HOSTED_DEPUTY) && has_deputy(l))
 		look_report(l, RESOURCE_HOSTED_DEPUTY, NULL, NULL);
-	if (look_wants(l, RESOURCE_HOME_SEMAPHORE))
-		check_undo(l);
 	if (!look_wants(l, RESOURCE_HOME_FILE))
 		return;
 	/* Its next call would only pull the child again. */

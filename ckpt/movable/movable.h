@@ -39,6 +39,7 @@ struct movable_job {
 	uint64_t parked_bytes_max; /* the most memory for which it may wait while parked */
 	bool is_at_home, is_frozen, has_network;
 	bool is_in_family, is_automatic_child;
+	bool has_home_ipc;
 };
 
 struct movable {
@@ -50,7 +51,6 @@ struct movable {
 	struct listening listening;
 	struct err pipe; /* the name of one at which the job expects others at home, or empty */
 	bool has_updated_file;   /* whose numbers would change */
-	bool watches_names;      /* it waits for new files with inotify */
 	bool has_job_control;    /* a process would lose it, on a terminal that the job has made */
 	bool shares_with_family; /* see home_ties.h */
 

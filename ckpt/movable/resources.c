@@ -12,6 +12,9 @@
 #define NAME_SERVER \
 	"it has a socket connected to the name server{in}; try again when that is closed"
 #define NUMBERS .is_about_numbers = true
+#define OWN_IPC_ADVICE                                                                       \
+	". If no other program needs that, start the job with --own-ipc and --own-shm, and " \
+	"without --spread."
 #define SOON "; try again in a moment"
 #define UNREAD_TERMINAL OWN_TERMINAL_UNREAD "{in}; try again when it is read"
 
@@ -50,15 +53,17 @@ static const struct {
 			"and inode numbers; " RENUMBER_ADVICE,
 		.tie = "has {held} open for update; close it, or see " RENUMBER_OPTION},
 	[RESOURCE_SHARED_FILE] = {ALWAYS(REFUSES), "{detail}"},
-	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES | FAMILY_DELAYS, 0, 0, 0),
+	[RESOURCE_FAMILY_PIPE] = {FOR(REFUSES | DELAYS_FROZEN, 0, 0, 0),
 		"It has a named pipe open, at which its relatives meet it at home."},
 	[RESOURCE_HOME_FILE] = {FOR(DISCOURAGES, 0, 0, 0),
 		"{process} may share {file} with its family, so balancing leaves the job at home."},
 	[RESOURCE_HOME_OBJECT] = {FOR(DISCOURAGES, 0, 0, 0),
 		"It may share {detail} with its family, so balancing leaves it at home."},
-	[RESOURCE_HOME_SEMAPHORE] = {FOR(REFUSES | FAMILY_DELAYS, 0, 0, 0),
-		"{process} may hold a System V semaphore with SEM_UNDO; a move would free it."},
-	[RESOURCE_HOSTED_DEPUTY] = {FOR(REFUSES | FAMILY_DELAYS, 0, 0, 0),
+	[RESOURCE_HOME_SEMAPHORE] = {FOR(REFUSES | DELAYS_FROZEN, 0, 0, 0),
+		"{process} may hold a System V semaphore with SEM_UNDO; a move would free it" OWN_IPC_ADVICE},
+	[RESOURCE_HOME_SEGMENT] = {FOR(REFUSES | DELAYS_FROZEN, REFUSES, REFUSES, 0),
+		"{process} has attached System V shared memory of its home" OWN_IPC_ADVICE},
+	[RESOURCE_HOSTED_DEPUTY] = {FOR(REFUSES | DELAYS_FROZEN, 0, 0, 0),
 		"Some of its processes have left it, and their deputies must stay at home."},
 	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},
 
@@ -97,7 +102,7 @@ static const struct {
 	[RESOURCE_RESUMED_SLEEP] = {ALWAYS(DELAYS),
 		"it was stopped and continued in a wait with a time limit{in}; try again when that "
 		"is over"},
-	[RESOURCE_WATCHED_START] = {ALWAYS(FAMILY_DELAYS),
+	[RESOURCE_WATCHED_START] = {ALWAYS(DELAYS_FROZEN),
 		"it keeps starting programs, or one is stopped at its start; try again"},
 	[RESOURCE_WALK_BEGUN] = {ALWAYS(DELAYS),
 		"it is about to read a directory{in}" SOON, NUMBERS},
@@ -130,11 +135,9 @@ static const struct {
 	[RESOURCE_THREAD_PIDFD] = {ALWAYS(REFUSES),
 		"{process} has a pidfd of a single thread (descriptor {fd}): this cannot move, "
 		"close it."},
-	[RESOURCE_LATER_WATCH] = {ALWAYS(REFUSES),
+	[RESOURCE_LATER_WATCH] = {FOR(0, REFUSES, REFUSES, 0),
 		"{process} watches a file in {detail} (descriptor {fd}), which was automounted "
 		"or mounted after the job's start: close the descriptor."},
-	[RESOURCE_STUCK_EVENTS] = {ALWAYS(REFUSES),
-		"{process} has unread inotify events (descriptor {fd}): try again."},
 	[RESOURCE_KNOWN_OBJECT] = {ALWAYS(REFUSES),
 		"{process} uses {detail} (descriptor {fd}): this cannot move, close it."},
 	[RESOURCE_UNKNOWN_OBJECT] = {ALWAYS(REFUSES),
@@ -180,8 +183,7 @@ static const struct {
 	[RESOURCE_QUERY_SOCKET] = {ALWAYS(DELAYS), NAME_SERVER},
 	[RESOURCE_NETWORK_SOCKET] = {FOR(0, 0, VETOES, 0),
 		"it has network sockets, whose peers would not wait"},
-	/* Only a move repeats them. */
-	[RESOURCE_UNREAD_EVENTS] = {FOR(0, DELAYS, DELAYS, 0),
+	[RESOURCE_UNREAD_EVENTS] = {ALWAYS(DELAYS),
 		"it has unread inotify events{in}" SOON},
 	[RESOURCE_OWN_TERMINAL] = {ALWAYS(DELAYS),
 		"it has /dev/tty open{in}; try again when that is closed"},
@@ -221,9 +223,9 @@ static const struct {
 		"part of it{in}; close descriptor {fd}, or open it for appending"},
 
 	/* watches */
-	[RESOURCE_WATCHED_NAMES] = {FOR(DISCOURAGES, 0, 0, DISCOURAGES),
-		"{process} watches for new files, and might take an old one for new after a "
-		"move, so balancing leaves the job at home."},
+	[RESOURCE_WATCH] = {FOR(REFUSES | DELAYS_FROZEN, 0, 0, REFUSES | DELAYS_FROZEN),
+		"{process} watches files with inotify (descriptor {fd}), and would miss events in a "
+		"move: let it poll instead."},
 	[RESOURCE_POLLED_FILE] = {ALWAYS(KEEPS_AWAY),
 		"Process {pid} waits for the file {file} with epoll, which a local disk does "
 		"not allow: the job cannot come home until it has closed the file."},

@@ -15,8 +15,8 @@ enum resource_verdict {
 	REFUSES = 1,
 	/* It must not be frozen just now, but the guest tries again. */
 	DELAYS = 2,
-	/* The same for a frozen member of a family, whatever else delays it. */
-	FAMILY_DELAYS = 4,
+	/* The same for a frozen job, whatever else delays it. */
+	DELAYS_FROZEN = 4,
 	/* It is not parked, or the process is not split off. Sought first, and again when frozen.
 	 */
 	VETOES = 8,
@@ -41,6 +41,7 @@ enum resource {
 	RESOURCE_HOME_FILE,
 	RESOURCE_HOME_OBJECT,
 	RESOURCE_HOME_SEMAPHORE,
+	RESOURCE_HOME_SEGMENT,
 	RESOURCE_HOSTED_DEPUTY,
 	RESOURCE_LARGE_IMAGE,
 
@@ -74,7 +75,6 @@ enum resource {
 	RESOURCE_FORBIDDEN_FILE,
 	RESOURCE_THREAD_PIDFD,
 	RESOURCE_LATER_WATCH,
-	RESOURCE_STUCK_EVENTS,
 	RESOURCE_KNOWN_OBJECT,
 	RESOURCE_UNKNOWN_OBJECT,
 	RESOURCE_SECRET_FILE,
@@ -120,7 +120,7 @@ enum resource {
 	RESOURCE_OUTPUT_OFFSET,
 
 	/* watches */
-	RESOURCE_WATCHED_NAMES,
+	RESOURCE_WATCH,
 	RESOURCE_POLLED_FILE,
 
 	/* sockets and pipes, by their other ends */

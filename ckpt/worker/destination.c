@@ -259,8 +259,8 @@ static int complete_threads(void *destination)
 }
 
 /*
- * Checks that the job is frozen and alive, then completes it while criu exits: open files,
- * missed inotify events and timeouts.
+ * Checks that the job is frozen and alive, then completes it while criu exits: open files and
+ * timeouts.
  */
 static int complete_restore(struct destination *d)
 {

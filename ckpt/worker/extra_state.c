@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "ckpt/criu/image_fix.h"
-#include "ckpt/files/missed_events.h"
 #include "ckpt/files/symlinks.h"
 #include "ckpt/locks/remote_locks.h"
 #include "ckpt/memory/wiped_areas.h"
@@ -350,23 +349,6 @@ static int save_numbers(const struct saving *v)
 	return v->extra->numbers ? 0 : -ENOMEM;
 }
 
-static int tell_missed_events(struct destination *d)
-{
-	/*
-	 * The source has delivered the events up to the freeze. If a checkpoint does not say how
-	 * long ago that was, assume a second.
-	 */
-	const int64_t before = d->extra->has_frozen ? (int64_t)d->extra->frozen + 100 : 1000;
-	const char *paths[ENGINE_MOUNTS_MAX + 1] = {d->cmd->root};
-	struct missed_job job = {d->w->cgroup, paths, 1, d->begun_ms - before};
-
-	if (!(d->content & IMAGE_HAS_INOTIFY))
-		return 0;
-	for (size_t i = 0; i < d->cmd->n_mounts && i < ENGINE_MOUNTS_MAX; i++)
-		paths[job.path_count++] = d->cmd->mounts[i]->source;
-	return missed_events_deliver(&job, &d->err);
-}
-
 /* ------------------------------------------------------------------ time */
 
 static int save_cpu_clocks(const struct saving *v)
@@ -471,7 +453,6 @@ static const struct row {
 	 .save = save_numbers,
 	 .restore = destination_compare_numbers,
 	 .stage = EXTRA_COMPARED},
-	{.restore = tell_missed_events, .stage = EXTRA_LAST},
 	/* prepare_images.c has criu's library set these. */
 	{.save = save_clocks},
 	{.save = prepare_calls},
@@ -506,8 +487,6 @@ static int save_rows(struct source *s, uint8_t **ret, size_t *ret_len)
 	if (!extra)
 		return -ENOMEM;
 	worker__extra__init(extra);
-	extra->has_frozen = true;
-	extra->frozen = (uint64_t)(clock_ms() - s->begun_ms);
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(rows); i++)
 		if (rows[i].save && (!rows[i].fixed_in || version < rows[i].fixed_in))
 			r = rows[i].save(&v);

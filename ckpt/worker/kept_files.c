@@ -37,7 +37,7 @@ static void warn_of_shared(const struct source *s, struct snapshot *held, Kept__
 
 	if (may_use_ipc_of_home(s))
 		kept_list_warn(list, "the checkpoint does not hold " IPC_OF_HOME
-				     "; with --home, --own-ipc gives a job its own");
+				     "; --own-ipc gives a job its own");
 	if (shared_files_expects_at_pipe(held, &pipe))
 		kept_list_warn(list,
 			       "a restored job does not get again what others have sent to its "

@@ -25,6 +25,7 @@
 #include "ckpt/kept/outcome.h"
 #include "ckpt/kept/plan.h"
 #include "ckpt/kept/renamed.h"
+#include "ckpt/movable/descriptors.h"
 #include "ckpt/movable/locks.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
@@ -231,6 +232,16 @@ static int protect_init(const struct destination *d)
 	return len ? former_init_protect(d->init, d->user.uid, shm) : 0;
 }
 
+static int check_watches(struct snapshot *job, struct err *e)
+{
+	for (struct holding *h = nullptr; snapshot_next(job, HOLDS_DESCRIPTOR, &h);)
+		if (descriptors_is_watching(h))
+			return err_because(
+				e, -EBUSY, CAUSE_NEEDS_HOME,
+				"the job watches files with inotify, " SHARED_ONLY_AT_HOME);
+	return 0;
+}
+
 /* The source of a move checks this, but a saved job has no source, and others may have come. */
 static int check_ties_to_home(struct destination *d)
 {
@@ -246,6 +257,8 @@ static int check_ties_to_home(struct destination *d)
 		job = snapshot_take(d->w->cgroup);
 		r = is_away ? locks_check_restored(job, &d->err) : shared_files_claim(job, &d->err);
 	}
+	if (r == 0 && is_away)
+		r = check_watches(job, &d->err);
 	if (r == 0 && is_away)
 		r = shared_files_check(d->init, job, mappings, &d->err);
 	file_user_become_root();

@@ -385,7 +385,6 @@ static const struct key keys[] = {
 	{"moves", "live", set_bool, offsetof(struct conf, live_moves), 0, 0, 0},
 	{"moves", "bandwidth", U32(move_bandwidth), 0, 10000000, QUANTITY_MBIT},
 	{"moves", "downtime", U32(move_downtime), 1, 60000, QUANTITY_MS},
-	{"files", "guard_opens", set_bool, offsetof(struct conf, guard_opens), 0, 0, 0},
 	{"files", "sealed_trees", set_bool, offsetof(struct conf, sealed_trees), 0, 0, 0},
 	{"files", "own_nfs", set_bool, offsetof(struct conf, own_nfs), 0, 0, 0},
 	{"files", "kernel_fixes", set_bool, offsetof(struct conf, kernel_fixes), 0, 0, 0},
@@ -402,6 +401,7 @@ static const struct {
 } retired[] = {
 	{"moves", "late_pages"},
 	{"files", "change_log"},
+	{"files", "guard_opens"},
 };
 
 #define KEYS ARRAY_SIZE(keys)

@@ -82,11 +82,10 @@ struct conf {
 	bool binds_needs;        /* [queue] binding */
 	bool memory_guard;       /* freeze and park jobs before memory runs out */
 	bool any_cpu;            /* jobs may start on nodes without this node's instructions */
-	bool guard_opens;  /* [files] guard_opens: see mfsfuse/server/sharing/local_mappings.h */
-	bool sealed_trees; /* [files] sealed_trees: see common/files/system_trees.h */
-	bool own_nfs;      /* [files] own_nfs: see daemon/copies/own_nfs.h */
-	bool kernel_fixes; /* [files] kernel_fixes: see mfsfuse/wire/kernel_features.h */
-	bool live_moves;   /* [moves] live: copy memory while a job runs */
+	bool sealed_trees;       /* [files] sealed_trees: see common/files/system_trees.h */
+	bool own_nfs;            /* [files] own_nfs: see daemon/copies/own_nfs.h */
+	bool kernel_fixes;       /* [files] kernel_fixes: see mfsfuse/wire/kernel_features.h */
+	bool live_moves;         /* [moves] live: copy memory while a job runs */
 	uint32_t move_bandwidth; /* Mbit/s that this copying may use; 0 = no limit */
 	uint32_t move_downtime;  /* ms: copying ends when the rest can be sent in this time */
 	uint32_t mesh;           /* [cluster] mesh: up to this many nodes are fully linked */

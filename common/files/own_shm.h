@@ -4,7 +4,7 @@
 #define MOSIX_COMMON_FILES_OWN_SHM_H
 
 #define OWN_SHM_USUAL "/dev/shm"
-/* A root, its automatic children and a job with --home-shm have the /dev/shm of their home. */
+/* A job that has the /dev/shm of its home has its own here. */
 #define OWN_SHM_IN_FAMILY "/run/mosix/tmp"
 
 #endif

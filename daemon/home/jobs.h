@@ -128,6 +128,7 @@ struct job_move {
 	struct move_request *request; /* the move that balancing requested, or NULL */
 	struct queued_move *queued;   /* the next move; waits for this one or for a link */
 	char *problem;                /* why the last move failed, or NULL */
+	enum cause cause;             /* of that problem */
 	uint32_t count;               /* committed moves */
 	uint8_t bring_tries;          /* attempts to bring the job home */
 	char bring_problem[160];      /* why the last attempt failed */
@@ -174,7 +175,7 @@ struct job_record {
 
 /* What its user has been told (warnings.h). */
 struct job_warned {
-	bool of_clock, of_ipc, of_tied_workers;
+	bool of_clock, of_tied_workers;
 	uint64_t child_line; /* a hash of the latest line from a child's deputy */
 };
 

@@ -19,7 +19,6 @@
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
-#include "daemon/home/warnings.h"
 
 static void on_started(struct job *j, struct node *n, Mosix__GuestStartResult *m)
 {
@@ -140,7 +139,6 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m)
 	j->usage.processes = m->processes;
 	j->usage.net_bytes = m->net_bytes;
 	j->usage.net_rate = m->net_rate;
-	warnings_check_ipc(j, m);
 	if (m->is_crowded && j->spec->automatic && from != d->config.self)
 		PUBLISH(d, child_crowded, j);
 	former_job_note_running(j);

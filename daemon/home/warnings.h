@@ -7,11 +7,5 @@
 
 /* Warns if @j runs on a node whose clock differs from ours. */
 void warnings_check_clock(struct job *j);
-/*
- * Warns if a program of home or another job of the user has one of the names that @j has reported
- * (job/container/ipc_names.h). In a plain run the two would have met there.
- */
-void warnings_check_ipc(struct job *j, const Mosix__GuestStats *m);
-void warnings_free(void);
 
 #endif

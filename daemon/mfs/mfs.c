@@ -118,9 +118,8 @@ static void send_config(struct mfs_slot *s, bool upgrade)
 	m.has_key = true;
 	m.key.data = s->d->config.mfs_key;
 	m.key.len = sizeof(s->d->config.mfs_key);
-	m.has_grace = m.has_ends = m.has_guard_opens = m.has_journal = true;
+	m.has_grace = m.has_ends = m.has_journal = true;
 	m.journal = instance_journal_id();
-	m.guard_opens = s->d->config.conf.guard_opens;
 	m.has_sealed_trees = m.sealed_trees = s->d->config.conf.sealed_trees;
 	m.grace = s->d->config.conf.grace;
 	m.ends = s->d->mfs->node_leaves;

@@ -262,12 +262,13 @@ static uint64_t downtime_usec_of(const struct move *mv, int64_t now)
 }
 
 /* Stores why the last move failed, for mosixctl explain. NULL clears the text. */
-static void set_move_problem(struct job *j, const char *text)
+static void set_move_problem(struct job *j, enum cause cause, const char *text)
 {
 	if (!j)
 		return;
 	free(j->move.problem);
 	j->move.problem = text ? strdup(text) : NULL;
+	j->move.cause = cause;
 }
 
 static void count_move(struct counters *c, bool by_user, const Mosix__Reply *m)
@@ -322,7 +323,7 @@ void arbiter_report_result(struct move *mv, const struct handover_action *a)
 		add_to_way(mv, now);
 	if (mv->who.by_daemon)
 		automatic_move_ended(mv, a->ok, &why, (uint64_t)(now - mv->started_usec));
-	set_move_problem(mv->job, a->ok ? NULL : a->text);
+	set_move_problem(mv->job, a->cause, a->ok ? NULL : a->text);
 	if (!a->ok) {
 		mv->d->counters.moves[by_user][false]++;
 		log_warn("%s failed: %s", move_title(mv), why.text);

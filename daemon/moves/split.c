@@ -62,14 +62,15 @@ static uint64_t family_of(const struct copy *c)
 	return j && j->spec->parent ? j->spec->parent : c->key.job;
 }
 
-/* Some obstacles show only in the move. */
+/* Some obstacles show only in the move. To collide with another move is none. */
 static void note_failure(const struct job *j, const char *problem)
 {
 	Mosix__FamilyNote note = MOSIX__FAMILY_NOTE__INIT;
 	size_t len = strlen(problem);
 	struct err e;
 
-	if (j->deputy.pidfd < 0 || process_has_ended(&j->deputy))
+	if (j->deputy.pidfd < 0 || process_has_ended(&j->deputy) ||
+	    j->move.cause == CAUSE_OVERTAKEN || j->move.cause == CAUSE_TOO_SOON)
 		return;
 	len -= len && problem[len - 1] == '.';
 	err_set(&e, 0, "has failed to move: %.*s", (int)len, problem);

@@ -63,7 +63,7 @@ uint32_t job_spec_first_pid(const Mosix__JobSpec *spec);
 bool job_spec_is_in_family(const Mosix__JobSpec *spec);
 /* True for a root and its automatic children, which share home's /dev/shm and System V IPC. */
 bool job_spec_shares_memory(const Mosix__JobSpec *spec);
-/* True for those, and for a job with --home-shm. */
+/* True if the job has home's /dev/shm, and its own only at OWN_SHM_IN_FAMILY. */
 bool job_spec_shares_shm(const Mosix__JobSpec *spec);
 /* True if the job has no IPC namespace of its own. */
 bool job_spec_shares_ipc(const Mosix__JobSpec *spec);

@@ -58,9 +58,9 @@ static uint64_t needed_capabilities(const struct job_copy *c, enum inspector_rig
 }
 
 /* Fails only if the job has ended, and then there is nothing to find. */
-static void enter_namespace(pid_t init, const char *name)
+static void enter_pid_namespace(pid_t init)
 {
-	_cleanup_fd_ int ns = proc_open(init, name);
+	_cleanup_fd_ int ns = proc_open(init, "ns/pid");
 
 	(void)setns(ns, 0);
 }
@@ -71,10 +71,8 @@ static int give_up_root(const struct job_copy *c, enum inspector_rights rights)
 
 	if (rights == INSPECTOR_IS_ROOT || !user.uid)
 		return 0;
-	if (rights == INSPECTOR_MEASURES)
-		enter_namespace(c->init, "ns/ipc");
 	if (rights == INSPECTOR_READS_PIDS)
-		enter_namespace(c->init, "ns/pid");
+		enter_pid_namespace(c->init);
 	return confine_as_agent(user.uid, user.gid, user.groups, user.group_count,
 				needed_capabilities(c, rights),
 				rights == INSPECTOR_TRACES ? CALLS_OF_TRACER : CALLS_OF_AGENT);

@@ -25,7 +25,7 @@ typedef void inspector_done_fn(void *arg, void *answer);
 /* An inspector has these rights besides those of the job's user; see SECURITY.md. */
 enum inspector_rights {
 	INSPECTOR_READS,         /* it may look at all processes and files */
-	INSPECTOR_MEASURES,      /* and at taskstats, and it is in the job's IPC namespace */
+	INSPECTOR_MEASURES,      /* and at taskstats */
 	INSPECTOR_READS_PIDS,    /* and its children are in the job's PID namespace */
 	INSPECTOR_READS_NETWORK, /* and at all of sockets, also in the job's own network */
 	INSPECTOR_WATCHES,       /* and it may use fanotify */

@@ -29,7 +29,6 @@ struct job_copy {
 			     */
 	struct stat_view view;   /* as its tether gives it */
 	bool has_own_numbers;    /* a process has seen this node's file numbers in spite of that */
-	bool watches_names;      /* at its last move, it waited for new files with inotify */
 	struct traps traps;      /* of its tether */
 	Mosix__Parking *parking; /* while the copy is being parked or resumed; else NULL */
 	struct guest_machine machine;

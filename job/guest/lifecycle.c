@@ -795,10 +795,6 @@ static char *list_warnings(const struct guest *g)
 		{life.end.killed_others && !is_part(g),
 		 "the program has left processes running, which were killed; "
 		 "--wait-all waits for them"},
-		{life.end.has_keyed_ipc && !job_spec_shares_ipc(g->copy.spec) &&
-			 !job_spec_never_moves(g->copy.spec),
-		 "the System V semaphores, queues or segments that the job has left were its own, "
-		 "so no other program has shared them; -h gives a job those of its home"},
 		{life.end.other_pid, "the program did not have the PID of mosix-run, because "
 				     "kernel.pid_max is too low where it started"},
 	};

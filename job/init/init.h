@@ -74,7 +74,6 @@ struct init_end {
 	} files[INIT_FILES_MAX]; /* the files that the job had in place of input or standard output
 				  */
 	uint64_t last_pid;       /* that the job has used; 0 if not known */
-	uint64_t has_keyed_ipc;  /* its namespace has System V objects that others could look up */
 };
 
 struct init_report {

@@ -62,29 +62,11 @@ static void write_state(int status, size_t size)
 	close(fd);
 }
 
-/* Each line after the heading begins with the key of an object; that of a private one is 0. */
-static bool lists_key(const char *path)
-{
-	_cleanup_fd_ int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char text[4096] = "";
-
-	if (fd < 0 || read(fd, text, sizeof(text) - 1) < 0)
-		return false;
-	for (const char *p = text; (p = strchr(p, '\n'));) {
-		p += strspn(p, "\n ");
-		if (*p && *p != '0')
-			return true;
-	}
-	return false;
-}
-
 [[noreturn]] static void end_job(bool has_others)
 {
 	report.end.killed_others |= has_others;
 	report.end.other_pid = job.other_pid;
 	report.end.last_pid = init_last_pid();
-	report.end.has_keyed_ipc = lists_key("/proc/sysvipc/sem") ||
-				   lists_key("/proc/sysvipc/msg") || lists_key("/proc/sysvipc/shm");
 	descriptors_report(&report.end);
 	write_state(end_status, sizeof(report));
 	_exit(0); /* the kernel kills the rest of the container */

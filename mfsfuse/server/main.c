@@ -20,7 +20,6 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/log.h"
-#include "common/mfs/events.h"
 #include "common/net/preamble.h"
 #include "common/net/stream.h"
 #include "common/number.h"
@@ -35,7 +34,6 @@
 #include "mfsfuse/server/delegation/delegations.h"
 #include "mfsfuse/server/era.h"
 #include "mfsfuse/server/files/exports.h"
-#include "mfsfuse/server/inotify/event_record.h"
 #include "mfsfuse/server/locks/local_requests.h"
 #include "mfsfuse/server/locks/transfers.h"
 #include "mfsfuse/server/receiver.h"
@@ -98,7 +96,6 @@ static void apply_config(const Mosix__MfsConfig *c)
 		install_key(c->key.data, c->grace);
 	pthread_mutex_unlock(&key_lock);
 	exports_configure(c);
-	local_maps_guard_opens(c->guard_opens);
 	survey_enable(c->sealed_trees);
 	era_end(c->ends);
 }
@@ -287,14 +284,8 @@ static int open_listeners(int *ret_local, int *ret_tcp, struct err *e)
 		if (*ret_local < 0)
 			return err_sys(e, *ret_local, "cannot listen on %s", opt.socket);
 	}
-	if (!opt.listen) {
-		r = event_record_start(MFS_EVENTS_PATH);
-		if (r < 0)
-			log_warn("Jobs that move home will miss inotify events: "
-				 "cannot create " MFS_EVENTS_PATH ": %s",
-				 strerror(-r));
+	if (!opt.listen)
 		return 0;
-	}
 	if (!opt.no_tls && !opt.key_path)
 		return err_set(e, -EINVAL, "--listen needs --key or --plain");
 	if (!opt.no_tls) {

@@ -38,7 +38,7 @@ move_toy() { # MIB NAME: prints downtime and total in milliseconds, and with CPU
 	local mib=$1 name=$2 id begin end gap node=n1 detail=-q cpu=
 	[ -z "${TRACE:-}" ] || detail=--trace
 	lab sh n1 rm -f /root/toy.ckpt /root/toy.out # the old output already says "ready"
-	lab sh n1 bash -c "cd /root && mosix-run -n home -J $name -- $(toy_command "$mib") >toy.out 2>toy.err </dev/null &" >/dev/null
+	lab sh n1 bash -c "cd /root && mosix-run -n home --own-ipc --own-shm -J $name -- $(toy_command "$mib") >toy.out 2>toy.err </dev/null &" >/dev/null
 	await 60 has_job "$name"
 	await 600 toy_said ready
 	id=$(job_id "$name")

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks which jobs have home's /dev/shm; that what the others leave in their own reaches it; and that the user learns of the rest.
-# everyday: files of each kind, taken names, killed jobs, a full /dev/shm; --home-shm and what implies it
+# everyday: files of each kind, taken names, killed jobs, a full /dev/shm; who has home's; shared memory with home, also in a restore
 # campaign: exports that withhold /dev/shm; moved jobs; a cut link
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
@@ -15,8 +15,8 @@ begin() {
 	clear_shm
 	new_directory
 }
-# leaves NODE SCRIPT: runs it in /dev/shm, from a file so that mosix-run sees no names; prints the job's messages
-leaves() { here sh -c 'printf "cd /dev/shm\n%s\n" "$1" >script; mosix-run -n "$0" sh -e script 2>&1 || echo "status $?"' "$@"; }
+# leaves NODE SCRIPT: runs it in a job's own /dev/shm; prints the job's messages
+leaves() { here sh -c 'printf "cd /dev/shm\n%s\n" "$1" >script; mosix-run --own-shm -n "$0" sh -e script 2>&1 || echo "status $?"' "$@"; }
 at_home() { lab sh -u alice n1 sh -ec "cd /dev/shm; $1" | xargs; }
 
 kinds() { # NODE
@@ -91,29 +91,72 @@ give_input() {
 
 chosen() { # NODE
 	give_input
-	assert_eq "$(finds mosix-run -n "$1")" none
-	assert_eq "$(finds mosix-run -n "$1" --home-shm)" 7
-	assert_eq "$(finds mosix-run -n "$1")" none
-	assert_eq "$(finds mosix-run -n "$1" env A=/dev/shm/new)" 7
-	assert_eq "$(finds mosix-run -n "$1" env A=/dev/shmuck)" none
-	assert_eq "$(finds env -C /dev/shm mosix-run -n "$1")" 7
-	assert_eq "$(finds env TMPDIR=/dev/shm mosix-run -n "$1")" 7
-	assert_eq "$(finds env TMPDIR=/dev/shm mosix-run -n "$1" --own-shm)" none
-	assert_eq "$(finds mosix-run -q -r "$1" --home-shm)" 7
+	assert_eq "$(finds mosix-run -n "$1")" 7
+	assert_eq "$(finds mosix-run -n "$1" --own-shm)" none
+	assert_eq "$(finds mosix-run -q -r "$1")" 7
+	assert_eq "$(finds mosix-run -n "$1" --resident)" none
+	assert_eq "$(finds mosix-run -n "$1" --resident --home-shm)" 7
+	assert_eq "$(finds env -C /dev/shm mosix-run -n "$1" --resident)" 7
 }
 for node in n2 $(in_campaign n1); do
-	try "on $node, --home-shm, the command, the directory or TMPDIR give a job home's /dev/shm" chosen "$node"
+	try "on $node a job has home's /dev/shm, unless it is resident or wants its own" chosen "$node"
 done
 
-in_script() {
-	give_input
-	here sh -c 'cp reader job.sh; { echo "#!/bin/sh"; cat reader; } >job; chmod +x job'
-	assert_eq "$(here mosix-run -n n2 bash job.sh)" 7
-	assert_eq "$(here mosix-run -n n2 ./job)" 7
-	assert_eq "$(here mosix-run -n n2 sh -c './job; true')" 7
-	assert_eq "$(here mosix-run -n n2 --own-shm ./job)" none
+# counts OPTION...: starts a job that adds the first byte of a block of shared memory to the second, for each SIGUSR1
+counts() {
+	begin
+	here tee adds.py >/dev/null <<-'PY'
+		import mmap, os, signal
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+		fd = os.open("/dev/shm/block", os.O_RDWR | os.O_CREAT | os.O_EXCL)
+		os.ftruncate(fd, 2)
+		memory = mmap.mmap(fd, 2)
+		memory[0] = 7
+		while not print(memory[1], flush=True) and signal.sigwait([signal.SIGUSR1]):
+		    memory[1] += memory[0]
+	PY
+	job=$(here mosix-run -d -o out "$@" python3 adds.py)
+	trap 'here mosixctl kill -KILL "$job" 2>/dev/null || true' EXIT
+	wait_for 20 here grep -qx 0 out
 }
-try "so does a shell script that names it" in_script
+adds_up_to() { here mosixctl kill -USR1 "$job" && wait_for 20 here grep -qx "$1" out; }
+
+shared_with_home() {
+	counts -n n2
+	assert_eq "$(here python3 -c 'import mmap, os; m = mmap.mmap(os.open("/dev/shm/block", 2), 2); print(m[0]); m[0] = 9')" 7
+	adds_up_to 9
+}
+try "a program at home shares memory with a job that has made it on another node" shared_with_home
+
+viewed_at_home() {
+	counts -n n2
+	assert_eq "$(here od -An -tu1 -N1 /dev/shm/block | xargs)" 7
+}
+try "a reader there sees the job's stores" viewed_at_home
+
+viewed_away() {
+	begin
+	assert_eq "$(here python3 -c 'if 1:
+		import mmap, os, subprocess as s
+		fd = os.open("/dev/shm/block", os.O_RDWR | os.O_CREAT); os.ftruncate(fd, 1); memory = mmap.mmap(fd, 1)
+		view = "import mmap, os; m = mmap.mmap(os.open(\"/dev/shm/block\", 0), 1, prot=1); print(m[0]); input(); print(m[0])"
+		job = s.Popen(["mosix-run", "-n", "n2", "python3", "-uc", view], stdin=s.PIPE, stdout=s.PIPE)
+		job.stdout.readline(); memory[0] = 7; print(int(job.communicate(b"\n")[0]))')" 7
+}
+try "and a job that only reads sees those of a program at home" viewed_away
+
+restored_memory() {
+	counts -n n2 --keep-files 0
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" 'while the original job runs'
+	adds_up_to 7
+	adds_up_to 14
+	kill_job
+	job=$(here mosix-run -d --restore saved)
+	adds_up_to 7
+	assert_eq "$(here xargs -a out)" '0 7'
+}
+try "a restore resets that memory" restored_memory
 
 other_commands() {
 	give_input
@@ -139,7 +182,7 @@ travels() {
 		        time.sleep(0.05)
 		memory.unlink()
 	PY
-	job=$(here mosix-run -d -o out -n n2 --home-shm python3 pool.py)
+	job=$(here mosix-run -d -o out -n n2 python3 pool.py)
 	goes_on
 	for node in n1 n2; do
 		wait_for 20 here mosixctl migrate "$job" "$node"
@@ -156,7 +199,7 @@ travels() {
 log_lines() { at_home 'cat log 2>/dev/null | wc -l'; }
 has_more_lines() { [ "$(log_lines)" -gt "$1" ]; }
 goes_on() { wait_for 20 has_more_lines "$(log_lines)"; }
-try "such a job keeps it through moves and a restore" travels
+try "a pool keeps it through moves and a restore" travels
 
 campaign || exit 0
 
@@ -202,9 +245,9 @@ try "a node that may not use home's /dev/shm delivers to the job's directory" wi
 
 avoids() { # PATTERN
 	give_input
-	assert_match "$(finds mosix-run -n n2 --home-shm 2>&1)" "$1"
-	assert_eq "$(finds mosix-run --best --on n1,n2 --home-shm)" 7
-	job=$(here mosix-run -d -n n1 --home-shm sleep 1000)
+	assert_match "$(finds mosix-run -n n2 2>&1)" "$1"
+	assert_eq "$(finds mosix-run --best --on n1,n2)" 7
+	job=$(here mosix-run -d -n n1 sleep 1000)
 	assert_match "$(here mosixctl migrate "$job" n2 2>&1)" "$1"
 	kill_job
 	assert_eq "$(here sh -c 'yes "cat /dev/shm/input; sleep 1" | head -n 8 | mosix-batch --queue --nodes n1,n2' | xargs)" '7 7 7 7 7 7 7 7'

@@ -153,56 +153,6 @@ try "two processes keep fifty such locks each" many_locks
 # ---------------------------------------------------------------- rotated logs
 
 in_log() { lab sh -u "$job_user" n1 sh -c "cd work/log && $1"; }
-start_tail() { # OPTION...
-	job_dir log
-	in_log 'echo old >log'
-	job_start log "$@" -- 'tail -F log'
-	wait_for 10 lab sh n1 sh -c 'grep -q "^inotify wd:2 " /proc/$(pgrep -nf "^tail -F log")/fdinfo/*'
-}
-end_tail() {
-	lab sh n1 mosixctl kill -TERM "$(job_id log)"
-	wait_for 10 job_ended log
-}
-
-follows_rotations() {
-	local n i
-	start_tail
-	fails grep 'watches for new files' <<<"$(lab sh n1 mosixctl explain "$(job_id log)")"
-	for n in n2 n3 n1; do
-		job_move log $n
-		in_log "mv log log.$n; echo $n >log"
-		wait_for 20 in_log "grep -x $n out"
-		# A new watch reports the first of these lines as a missed change.
-		for i in 1 2; do
-			in_log "echo $n.$i >>log"
-			wait_for 20 in_log "grep -x $n.$i out"
-		done
-	done
-	end_tail
-	assert_eq "$(in_log 'xargs <out')" "old n2 n2.1 n2.2 n3 n3.1 n3.2 n1 n1.1 n1.2"
-}
-try "tail -F follows rotations on each node" follows_rotations
-
-found_before_event() {
-	start_tail
-	job_move log n2
-	trap 'lab sh n2 pkill -CONT mosix-mfs-inoti; end_tail' EXIT
-	in_log 'echo watched >>log'
-	wait_for 20 in_log 'grep -x watched out'
-	lab sh n2 pkill -STOP mosix-mfs-inoti
-	in_log 'mv log log.1; echo new >log; mosix-run -n n2 cat log'
-	lab sh n2 pkill -CONT mosix-mfs-inoti
-	wait_for 20 in_log 'grep -x new out'
-}
-try "also if a program there finds the new file before its event arrives" found_before_event
-
-warns_of_rotation() {
-	start_tail --no-tether
-	assert_match "$(lab sh n1 mosixctl explain "$(job_id log)")" 'watches for new files.* balancing leaves the job at home'
-	assert_match "$(lab sh n1 mosixctl migrate "$(job_id log)" n2 2>&1)" 'may stop that on a remote disk.*moved'
-	end_tail
-}
-try "without the tether, a move warns that it will not" warns_of_rotation
 
 names_rotated_file() {
 	job_dir log

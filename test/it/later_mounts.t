@@ -352,7 +352,7 @@ watched() {
 	mount_at watched
 	wait_for 10 job_says "cat $top/watched/name" watched
 	in_job "tail -f $top/watched/name >/dev/null 2>&1 &"
-	wait_for 10 explain_says "watches a file in $top/watched"
+	wait_for 10 explain_says "watches files with inotify"
 	shell_end
 }
 ! campaign || try "explain names a watch on a later mount as an obstacle" watched

@@ -289,28 +289,22 @@ for point in mfs.flock-ends mfs.writer-closes; do
 	try "flock -n gets the lock of a closed file while the server is slow at $point" step locked_while_closing $point
 done
 
-lab sh n1 cp /etc/mosix/mosixd.conf /root/mosixd.conf
-on_exit 'lab sh n1 sh -c "mv /root/mosixd.conf /etc/mosix && systemctl reload mosixd"'
-
-# No kernel has a fanotify permission event for mmap on tmpfs, so only guard_opens can protect this file.
-guard_opens_setting() { # SETTING STATUS
-	local file=/tmp/guarded.$1
-	lab sh n1 sh -c "printf '[files]\nguard_opens = $1\n' | cat /root/mosixd.conf - >/etc/mosix/mosixd.conf"
-	lab sh n1 systemctl reload mosixd
+# No kernel has a fanotify permission event for mmap on tmpfs.
+guarded_open() {
+	local file=/tmp/guarded
 	lab sh n1 truncate -s 4096 "$file"
 	lab sh n2 python3 -uc "import mmap, os, signal
 memory = mmap.mmap(os.open('/mfs/1$file', os.O_RDWR), 0)
 print(os.getpid())
-signal.pause()" >"$test_tmp/mapper.$1" &
-	wait_for 20 test -s "$test_tmp/mapper.$1"
-	assert_status "$2" lab sh n1 bash -c "true <>$file"
+signal.pause()" >"$test_tmp/mapper" &
+	wait_for 20 test -s "$test_tmp/mapper"
+	assert_status 1 lab sh n1 bash -c "true <>$file"
 	lab sh n1 sh -c "true <$file >>$file"
-	lab sh n2 kill "$(<"$test_tmp/mapper.$1")"
+	lab sh n2 kill "$(<"$test_tmp/mapper")"
 	fails wait $!
 	lab sh n1 sh -c "true <>$file && rm $file"
 }
-try "with guard_opens, home cannot open a file to map it while a client has it mapped" guard_opens_setting yes 1
-try "... and without the setting it can" guard_opens_setting no 0
+try "home cannot open a file to map it while a client has it mapped" guarded_open
 
 # After a long outage, calls fail at once until n2's next attempt to connect. The link of mosixd may be back earlier.
 start_after_outage() {

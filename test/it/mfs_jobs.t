@@ -74,132 +74,20 @@ try "a job's files stay open when its mosix-mfs is killed" survives_kills client
 try "... together with mosixd" survives_kills both n2 mosixd mosix-mfs -- unlinked
 try "... and when the server at home is killed" survives_kills server n1 mosix-mfsd
 
-# A job that uses inotify still gets events for changes at home after it has moved.
-tail_says() { lab sh n1 grep -q "$1" "$job_base/work/tail/out"; }
-tail_follows() {
-	local node
-	job_dir tail
-	lab sh -u alice n1 touch "$job_base/work/tail/log"
-	job_start tail -n home -- "tail -f log"
-	for node in n2 n1 n2; do
-		job_move tail "$node"
-		lab sh -u alice n1 sh -c "echo 'on $node' >>'$job_base/work/tail/log'"
-		wait_for 20 tail_says "on $node"
-	done
+watcher_hears() { # NAME: writes to that file, and succeeds if the job has heard of it
+	lab sh -u alice n1 sh -c "cd $job_base/work/watcher && echo line >>$1 && grep -qx 'written $1' out"
+}
+locked_watcher() {
+	job_dir watcher
+	lab sh -u alice n1 touch "$job_base/work/watcher/"{first,second}
+	job_start watcher -n n2 --lock -- "python3 $job_base/payload/watcher.py first second"
+	wait_for 20 watcher_hears first
 	kill_and_wait n2 mosix-mfs
-	lab sh -u alice n1 sh -c "echo later >>'$job_base/work/tail/log'"
-	wait_for 30 tail_says later
-	lab sh n1 mosixctl kill "$(job_id tail)"
-}
-try "tail -f sees writes at home, on whichever node it runs" tail_follows
-
-# Files change at home while a watching job moves there. The job must get each event once, in order, and without
-# needing a further change to trigger them.
-events_during_move_home() {
-	local dir=$job_base/work/watcher
-	needs_fail_points
-	job_dir watcher
-	lab sh -u alice n1 sh -c "cd $dir && mkdir dir && touch log dir/old dir/gone dir/both"
-	job_start watcher -n 2 -- "python3 $job_base/payload/watcher.py dir log dir/both"
-	wait_for 20 watcher_says "watching"
-	wait_for 20 watcher_reports_write "$dir/log" # from now on n1 sends events to n2
-	wait_for 20 watcher_reports_write "$dir/dir/first"
-	during_move n1 "truncate -s 0 out && echo line >>log && echo line >>dir/both && echo new >dir/new && mv dir/old dir/older && rm dir/gone && mkdir dir/sub"
-	wait_for 20 watcher_says "created sub"
-	assert_eq "$(lab sh n1 cat "$dir/out")" "modified log
-written log
-modified dir/both
-written dir/both
-modified both
-written both
-created new
-modified new
-written new
-from old
-to older
-deleted gone
-created sub"
-	lab sh -u alice n1 sh -c "echo later >$dir/dir/later"
-	wait_for 20 watcher_says "written later"
+	wait_for 30 watcher_hears second
 	lab sh n1 mosixctl kill "$(job_id watcher)"
 	wait_for 20 job_ended watcher
 }
-watcher_says() { lab sh n1 grep -qx "$1" "$job_base/work/watcher/out"; }
-watcher_reports_write() { # FILE
-	lab sh -u alice n1 sh -c "echo more >>$1"
-	sleep 0.2
-	watcher_says "written $(basename "$1")"
-}
-during_move() { # NODE SHELL-COMMAND: runs it as alice on n1 while the watcher moves to NODE
-	local move
-	lab sh "$1" sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.received'
-	lab sh n1 mosixctl migrate "$(job_id watcher)" "$1" >"$test_tmp/move" 2>&1 &
-	move=$!
-	wait_for 20 lab sh "$1" test -e /run/mosix-fail/ckpt.received.reached
-	lab sh -u alice n1 sh -c "cd $job_base/work/watcher && $2"
-	lab sh "$1" rm -r /run/mosix-fail
-	wait "$move" || fails cat "$test_tmp/move"
-}
-try "a watcher gets the events for changes at home during its move home" events_during_move_home
-
-events_during_move_away() { # SECONDS: how long the pause lasts after the change
-	local dir=$job_base/work/watcher
-	needs_fail_points
-	job_dir watcher
-	lab sh -u alice n1 touch "$dir/log"
-	job_start watcher -n 1 -- "python3 $job_base/payload/watcher.py /etc/debian_version log"
-	wait_for 20 watcher_says "watching"
-	during_move n2 "echo line >>log && sleep $1"
-	wait_for 20 watcher_says "modified log"
-	wait_for 20 watcher_reports_write "$dir/log"
-	fails lab sh n1 grep debian_version "$dir/out"
-	lab sh n1 mosixctl kill "$(job_id watcher)"
-	wait_for 20 job_ended watcher
-}
-try "a watcher that moves away hears of the file that has changed, and of no other" events_during_move_away 0
-! campaign || try "... also after a long pause" events_during_move_away 10
-
-second_watcher() {
-	local dir=$job_base/work/watcher watch="python3 $job_base/payload/watcher.py"
-	needs_fail_points
-	job_dir watcher
-	job_dir first
-	lab sh -u alice n1 touch "$dir/log"
-	job_start first -n 2 -- "$watch $dir/log"
-	wait_for 20 lab sh -u alice n1 sh -c "echo more >>$dir/log; grep -q written $job_base/work/first/out"
-	job_start watcher -n 1 -- "$watch log"
-	wait_for 20 watcher_says "watching"
-	during_move n2 "echo line >>log"
-	wait_for 20 watcher_says "modified log"
-	lab sh n1 mosixctl kill "$(job_id watcher)"
-	wait_for 20 job_ended watcher
-	lab sh n1 mosixctl kill "$(job_id first)"
-}
-try "... also if another job there watches that file" second_watcher
-
-# The roots of two ext4 file systems have the same file handle.
-two_roots() {
-	local loop watch="python3 $job_base/payload/watcher.py"
-	needs_fail_points
-	truncate -s 16M "$test_tmp/disk"
-	mkfs.ext4 -q "$test_tmp/disk"
-	loop=$(losetup -f --show "$test_tmp/disk")
-	lab sh n1 sh -c "mkdir -p /srv/second && mknod /root/disk b 7 ${loop#/dev/loop} && mount /root/disk /srv/second; rm /root/disk; chmod 777 /srv/second"
-	losetup -d "$loop" # takes effect when it is unmounted
-	job_dir watcher
-	job_start watcher -n 2 -- "sh -c '$watch / >root & exec $watch /srv/second'"
-	wait_for 20 watcher_says "watching"
-	wait_for 20 watcher_reports_write /srv/second/first
-	during_move n1 "echo new >/srv/second/new"
-	wait_for 20 watcher_says "written new"
-	lab sh n1 touch /later
-	wait_for 20 lab sh n1 grep -x "created later" "$job_base/work/watcher/root"
-	fails lab sh n1 grep new "$job_base/work/watcher/root"
-	lab sh n1 mosixctl kill "$(job_id watcher)"
-	wait_for 20 job_ended watcher
-	lab sh n1 sh -c 'rm /later; umount -l /srv/second'
-}
-try "... and no events of another file system" two_roots
+try "a job that cannot come home hears of writes there, also after mosix-mfs has died" locked_watcher
 
 # While a job moves, its copy on the other node has the same files open for writing. That copy must not count as a
 # second writer, which would keep the job from mapping the files.

@@ -124,11 +124,11 @@ private_folders() {
 	for submit in 'cd $TMPDIR; mosix-run -q -d --scratch true' 'cd $TMPDIR; mosix-batch --detach <<<true' \
 		"$sbatch -D \$TMPDIR --wrap true" "$sbatch -e \$TMPDIR/%j --wrap true" \
 		'ln -s $TMPDIR link; mosix-run --array 1-2 -o link/%a/out true' \
-		'cd /dev/sh[m]; mosix-run -d true' 'cd /dev/sh[m]; out=$PWD/out; cd; mosix-run -d -o $out true'; do
+		'cd /dev/shm; mosix-run -d true' 'cd /dev/shm; out=$PWD/out; cd; mosix-run -d -o $out true'; do
 		assert_match "$(fails submits_from "$submit")" "only this job has; use a directory of its home" "$submit"
 	done
 	submits_from 'TMPDIR=$TMPDIR/sub; mosixctl wait $(mosix-run -d sh -c "rm \$(mktemp)")'
-	submits_from 'cd /dev/shm; mosixctl wait $(mosix-run -d true)'
+	here mosix-run -n n2 bash -c 'cd /dev/shm; mosixctl wait $(mosix-run -d true)'
 	here sh -c 'cd /dev/shm; mosixctl wait $(mosix-run -d true)'
 }
 step "a job cannot submit one that would work or write in its scratch folder or its own /dev/shm" private_folders

@@ -38,7 +38,7 @@ new_work() {
 
 has_lines() { [ "$(as_alice 'wc -l <out')" -ge "$1" ]; }
 
-start_detached() { as_alice "mosix-run -d -n n1 -o out $1"; }
+start_detached() { as_alice "mosix-run -d -n n1 --own-shm -o out $1"; }
 start_attached() {
 	as_alice "setsid sh -c 'mosix-run -n n1 -J job$steps $1; :' </dev/null >out 2>err &"
 	wait_for 20 has_lines 1
@@ -199,10 +199,12 @@ try "it also does where root has no rights" own_modes "$top/nfs/alice"
 watches() {
 	new_work
 	start "$top/every_file.py watch"
-	travels right
+	save_and_end
+	restore n1
+	answers right
 	end_job
 }
-try "a job keeps watching a directory" watches
+try "a restored job keeps watching a directory" watches
 
 lost_access() {
 	new_work

@@ -19,7 +19,7 @@ try_or_end "the runtimes are installed on n1" install_runtimes
 moves_while_busy() { # NAME COMMAND
 	local node
 	job_dir "$1"
-	job_start "$1" -n n1 -- "$2"
+	job_start "$1" -n n1 "${@:3}" -- "$2"
 	for node in n2 n3 n1 n2; do
 		job_goes_on "$1"
 		job_move "$1" $node
@@ -31,7 +31,7 @@ moves_while_busy() { # NAME COMMAND
 try "a JVM with 256 MiB of live objects" moves_while_busy java "java -Xmx512m /opt/runtimes/Heap.java"
 try "Node.js with 256 MiB of live objects" moves_while_busy node "node /opt/runtimes/heap.js"
 try "Python with numpy" moves_while_busy numpy /opt/runtimes/arrays.py
-try "PostgreSQL with pgbench" moves_while_busy postgres /opt/runtimes/postgres.sh
+try "PostgreSQL with pgbench" moves_while_busy postgres /opt/runtimes/postgres.sh --own-ipc --own-shm
 
 only_bad_moments() { assert_eq "$(lab sh n1 journalctl -qo cat -u mosixd | grep 'arbiter) failed' | grep -v 'try again')" ""; }
 try "no move failed, except while its job was temporarily unable to move" only_bad_moments

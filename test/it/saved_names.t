@@ -46,9 +46,9 @@ names() { here find "$@" -printf '%p %M %n %l\n' | sort; }
 
 # ---------------------------------------------------------------- pipes, sockets and watches
 
-stale_or_gone() { # FROM TO
+stale_or_gone() { # FROM TO [watch]
 	local before
-	start_with "$1" fifo unix_socket watch other_name
+	start_with "$1" fifo unix_socket other_name "${@:3}"
 	before=$(names $tmp)
 	save
 	assert_eq "$(names $tmp)" "$before" "names after the checkpoint"
@@ -61,12 +61,13 @@ stale_or_gone() { # FROM TO
 	kill_job
 	here rm -r $tmp
 	restore "$1" 2>"$test_tmp/said"
-	grep 'watches .* will not report' "$test_tmp/said"
+	[ $# = 2 ] || grep 'watches .* will not report' "$test_tmp/said"
 	answers right
 	assert_eq "$(names $tmp)" "$before" "names after the restore"
 	kill_job
 }
-try "pipes, sockets, watches and second names are restored, whether stale or gone" stale_or_gone n2 n1
+try "pipes, sockets and second names are restored, whether stale or gone" stale_or_gone n2 n1
+try "so are watches, at home" stale_or_gone n1 n1 watch
 ! campaign || try "also from home to another node" stale_or_gone n1 n2
 
 # outsider CODE: runs Python's CODE in $tmp outside of MOSIX, and keeps what it has opened until outsider_ends

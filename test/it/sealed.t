@@ -241,13 +241,11 @@ events() {
 		import ctypes, os, struct
 		c = ctypes.CDLL(None); fd = c.inotify_init(); c.inotify_add_watch(fd, b\".\", 0x20a)
 		while True: print(\"%x %s\" % (lambda m, n: (m, n.strip(bytes(1)).decode()))(*struct.unpack(\"4xI8x16s\", os.read(fd, 32))))" &
-		pause; kill $!'
+		pause; kill $!' --lock
 	for event in '2 file' '8 file' '200 new'; do wait_for 20 has_event "$event"; done
-	needs_moves
-	job_move s n3
 	go_on
 }
-try "inotify reports home's changes, and the watcher moves" events
+try "inotify reports home's changes to a job that cannot come" events
 
 late_right() {
 	local fences

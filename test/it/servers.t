@@ -166,7 +166,7 @@ step redis "Redis, which saves its data meanwhile" redis
 postgres_client() { lab sh n4 sh -c 'exec /usr/lib/postgresql/*/bin/"$0" -h '$home4' -U alice "$@" postgres' "$@"; }
 postgres() {
 	local transactions
-	serve postgres postgres -n n1 -p 5432:5432
+	serve postgres postgres -n n1 --own-ipc --own-shm -p 5432:5432
 	wait_for 30 postgres_client psql -c 'select 1'
 	postgres_client pgbench --initialize --quiet
 	start_client pgbench $home4 5432
@@ -181,7 +181,7 @@ postgres() {
 }
 step postgres "PostgreSQL" postgres
 
-# Outside jobs nobody finds the server's process, so its PID file looks stale.
+# Outside jobs nobody finds the server's process, so its PID file looks stale. Its segment is at home.
 started_twice() {
 	job_dir twice
 	assert_match "$(lab sh -u alice n1 timeout 200 bash -ec 'cd work/twice; PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
@@ -190,10 +190,9 @@ started_twice() {
 		server 6001 mosix-run --wait-all >out 2>err & until grep -qs started out; do sleep 0.1; done
 		fails() { ! "$@"; }; fails server 6002 mosix-run >/dev/null 2>&1; test ! -s err
 		trap "pg_ctl -D data -m immediate stop >/dev/null; mosixctl kill -KILL --user alice" EXIT
-		server 6003 >/dev/null
-		until grep apart err; do sleep 0.1; done')" 'a program at home each have their own System V segment'
+		fails server 6003 >/dev/null 2>&1; cat log6003')" 'shared memory block .* is still in use'
 }
-step twice "a second PostgreSQL on one directory fails as a job, and otherwise the user is told" started_twice
+step twice "a second PostgreSQL on one directory fails, as a job or not" started_twice
 
 icecast_has() { lab sh n4 curl -fsS --max-time 10 "http://$home4:8000/status-json.xsl" | grep "$1"; }
 icecast() {

@@ -101,7 +101,9 @@ try "it also moves if both only read" moves_mapped map-read
 lags() {
 	share n2 map-read n1 write
 	wait_for 20 lab sh n1 grep -q "maps $work/shared as shared memory, and may have missed changes" "$work/err"
+	wait_for 20 is_at_home
 	end_other
-	moves_and_ends n1
+	moves_and_ends n2
 }
-try "the user hears of a job that maps a file away from its writer" lags
+is_at_home() { [ "$(job_field "$name" node)" = 1 ]; }
+try "a job comes home to the later writer of a file that it maps, and its user hears of that" lags

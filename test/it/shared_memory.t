@@ -15,7 +15,7 @@ start() { # NAME STEP...
 	each_node_up rm -rf /run/mosix-fail
 	test_number ckpt/slice-kib 700 n1 n2
 	job_dir "$name"
-	job_start "$name" -n n1 -- "$job_base/shared_memory.py ${*:2}"
+	job_start "$name" -n n1 --own-shm --own-ipc -- "$job_base/shared_memory.py ${*:2}"
 	wait_for 30 job_more_lines "$name" 0
 	id=$(job_id "$name")
 }

@@ -272,7 +272,7 @@ kernel_allowances() {
 		print("full", flush=True)
 		time.sleep(1000)
 	PY
-	for start in "-n n2 env" "-n n1 env" "-n n1 env SEGMENT=1"; do
+	for start in "-n n2 env" "-n n1 env" "-n n1 --own-ipc env SEGMENT=1"; do
 		job=$(carol "rm -f out moved; mosix-run -d -o out $start python3 fill.py")
 		wait_for 20 carol 'grep -q ready out'
 		[[ $start == *n2* ]] || carol "mosixctl migrate -q $job n2"

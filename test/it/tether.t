@@ -121,20 +121,50 @@ try "nothing is lost if several of its processes open it at once, or with O_TRUN
 
 system_v() {
 	assert_match "$(script <<-'SH'
-		$job -n n2 perl -e 'semget(0, 1, 0600) // die'
-		$job -h perl -e 'semctl(semget(73, 1, 01600), 0, 0, 0) or die'
-		echo quiet
-		$job -n n2 perl -e 'semget(73, 1, 01600) // die'
+		$alice perl -e 'semop(semget(73, 1, 01600), pack "s3", 0, 1, 0) or die'
+		$job -n n2 perl -e 'semop(semget(73, 0, 0), pack "s3", 0, -1, 0x1800) or die; system $ENV{waits}' &
+		await ready; node $!
+		$job -n n2 perl -e 'semop(semget(73, 0, 0), pack "s3", 0, -1, 0x800) or print "$!\n"'
+		mosixctl migrate $! n2 || : >go; wait $!
+		$job -n n2 --own-ipc perl -e 'semget(73, 0, 0) // print "$!\n"'
+		$job -n n2 --lock perl -e 'semget(73, 0, 0) // print "$!\n"'
+		ipcrm -S 73
 	SH
-	)" '^quiet.mosix-run: the System V semaphores, .* were its own'
+	)" '^n1.Resource temporarily unavailable.*SEM_UNDO.*--own-ipc.*No such file.*without --own-ipc.*Function not implemented'
 }
-try "and if its System V semaphore has kept no other program out" system_v
+try "a job comes home for System V IPC, and stays while it holds a semaphore" system_v
+
+segment() {
+	assert_match "$(script <<-'SH'
+		$job -n n2 python3 -c 'import ctypes, os
+		c = ctypes.CDLL(None); c.shmat.restype = ctypes.c_void_p
+		s = c.shmget(0, 9, 0o600); m = c.shmat(s, 0, 0); c.shmctl(s, 0, 0)
+		os.system(os.environ["waits"]); c.shmdt(ctypes.c_void_p(m)); os.system("until [ -e end ]; do sleep 0.02; done")' &
+		await ready; mosixctl migrate $! n2 || : >go
+		move $! n2; node $!; : >end; wait $!
+	SH
+	)" 'has attached System V shared memory.*--own-ipc.*n2$'
+}
+try "or has attached a segment, and no longer" segment
+
+watcher() {
+	assert_match "$(script <<-'SH'
+		: >input
+		$job -n n2 python3 -c 'import ctypes, os
+		c = ctypes.CDLL(None); fd = c.inotify_init(); c.inotify_add_watch(fd, b"input", 0x20)
+		os.system(os.environ["waits"]); print(os.read(fd, 99)[4])' &
+		await ready; node $!; mosixctl migrate $! n2 || cat input
+		: >go; wait $!
+	SH
+	)" '^n1.*watches files with inotify.*32$'
+}
+try "a job comes home to watch a file, stays there, and so hears of an open" watcher
 
 deaf_watch() {
 	on_exit 'lab sh n1 sh -c "umount -l /srv/deaf; rmdir /srv/deaf"'
 	lab sh n1 sh -c 'mkdir /srv/deaf; mount -t ramfs -o mode=777 deaf /srv/deaf'
 	assert_match "$(script <<-'SH'
-		$job -n n2 python3 -c 'import ctypes, signal
+		$job -n n2 --lock python3 -c 'import ctypes, signal
 		c = ctypes.CDLL(None); fd = c.inotify_init()
 		for path in b".", b"/srv/deaf": assert c.inotify_add_watch(fd, path, 0x100) > 0
 		signal.pause()' 2>told &
@@ -142,7 +172,7 @@ deaf_watch() {
 	SH
 	)" "^mosix-run: the job's inotify watch on deaf misses"
 }
-try "and if home cannot report changes to its inotify watch" deaf_watch
+try "the user of a locked job is told if home cannot report changes to its watch" deaf_watch
 
 shared_pipe() {
 	assert_match "$(script <<-'SH'

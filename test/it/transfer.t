@@ -65,7 +65,7 @@ moves_at_once() {
 
 copied_early() { # NAME PAYLOAD-COMMAND
 	job_dir "$1"
-	job_start "$1" -n n2 -- "$job_base/$2"
+	job_start "$1" -n n2 --own-shm --own-ipc -- "$job_base/$2"
 	wait_for 30 job_more_lines "$1" 0
 	hold n2 before-freeze
 	lab sh n1 mosixctl migrate "$(job_id "$1")" n1 &

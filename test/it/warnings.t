@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks the warnings for a result that may differ from a plain run's, and that correct jobs get none.
-# everyday: a key or semaphore that others use too; a node with another time; a torn append
+# everyday: a node with another time; a torn append
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
 lab_need 3
@@ -12,37 +12,11 @@ on_exit 'each_node_up rm -rf /run/mosix-fail; end_jobs_of alice'
 script() {
 	# shellcheck disable=SC2016
 	lab sh -u alice n1 timeout 100 bash -ec 'cd "$(mktemp -d -p ~)"
-		trap "touch go; wait; ipcrm --all=shm; ipcrm --all=sem; rm -rf $PWD /dev/shm/sem.lock" EXIT
+		trap "touch go; wait; rm -rf $PWD" EXIT
 		export waits="until [ -e go ]; do sleep 0.02; done"
 		await() { until grep -qs "$1" "$2"; do sleep 0.02; done; }
 		eval "$0"' "$(cat)" 2>&1 </dev/null
 }
-
-# The job's first key is that of a segment which nobody has attached, as after a crash of a server.
-key_at_home() {
-	assert_match "$(script <<-'SH'
-		perl -e 'shmget(72, 9, 01600) // die'
-		mosix-run -n n2 sh -c "perl -e 'shmget(72, 9, 01600); semget(73, 1, 01600)'; echo made; $waits" >out 2>err &
-		await made out
-		perl -e 'semget(73, 1, 01600) // die'
-		await apart err; cat err
-	SH
-	)" '^mosix-run: the job and a program at home each have their own System V semaphore 0x00000049, [^:]*$'
-}
-try "the user is told if a program at home makes the System V key of a job" key_at_home
-
-two_jobs() {
-	assert_match "$(script <<-'SH'
-		holds() { mosix-run -n "$1" python3 -c "import _multiprocessing as m, os
-		lock = m.SemLock(1, 1, 1, '/$2', False); print('made', flush=True); os.system('$waits')" >$1 2>&1; }
-		holds n3 other &
-		await made n3
-		holds n1 lock & holds n2 lock &
-		await apart n1; await apart n2; cat n1 n2 n3 | grep -v made
-	SH
-	)" '^(mosix-run: the job and job [0-9.]+ each have their own semaphore /lock, [^:]*){2}$'
-}
-try "both of two jobs are told if each has its own semaphore of one name" two_jobs
 
 has_clock_warning() { [[ $(lab sh -u alice n1 mosix-run -n "$1" true 2>&1) =~ $2 ]]; }
 

@@ -27,9 +27,6 @@ LEFT_OUT = ("different_creds", "thread_different_uid_gid", "netns_sub", "tempfs_
             "mntns_ghost", "mntns_ro_root", "mntns_root_bind*", "sk-unix-mntns", "net_lock_socket_*")
 # This one needs a process 1 that never reaps. With any other, it passes only if it is faster than process 1.
 LEFT_OUT += ("helper_zombie_child",)
-# These expect no event for the file that they have just made. After a move, mosix-mfs reports the changes of the last
-# seconds once more (mosix(7)), so the file must be older than that.
-WATCHERS, REPEATED_S = ("inotify*",), 8
 
 # The job's main process. Its arguments are the test's command line; NAME.out appears when the test exits.
 SCRIPT = """
@@ -53,7 +50,8 @@ class Job:
         self.name = os.path.basename(command[0])
         self.folder = tempfile.TemporaryDirectory(dir=".", prefix="", ignore_cleanup_errors=True)
         os.symlink(os.path.join(suite, self.name), os.path.join(self.folder.name, self.name))
-        self.run = subprocess.Popen(["mosix-run", "-n", "n1", *options, "sh", "-c", SCRIPT, "sh", *command],
+        self.run = subprocess.Popen(["mosix-run", "-n", "n1", "--own-ipc", "--own-shm", *options,
+                                     "sh", "-c", SCRIPT, "sh", *command],
                                     cwd=self.folder.name, bufsize=0, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                     stderr=subprocess.DEVNULL)
 
@@ -83,8 +81,6 @@ class Job:
         return None
 
     def travel(self):
-        if matches(self.name, WATCHERS):
-            time.sleep(REPEATED_S)
         for node in "n2", "n1":
             if reasons := self.obstacle():
                 return "refused", f"(to {node}) {reasons[:300]}"

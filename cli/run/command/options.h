@@ -78,10 +78,10 @@ struct run_opts {
 	bool no_tether;
 	bool own_ipc;
 	bool resident, scratch;
-	bool home_shm, own_shm; /* with neither, cli/run/command/home_shm.h decides */
-	bool spread;            /* the job's processes may leave one by one */
-	bool wide;              /* its pools get the size of the cluster */
-	char **send;            /* patterns for the programs that always may */
+	bool home_shm, own_shm;
+	bool spread; /* the job's processes may leave one by one */
+	bool wide;   /* its pools get the size of the cluster */
+	char **send; /* patterns for the programs that always may */
 	size_t send_count;
 	const struct run_automatic *automatic; /* NULL unless the job is an automatic child */
 	bool wait_all;                         /* the job ends with its last process */

@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include "cli/run/command/find_program.h"
-#include "cli/run/command/home_shm.h"
 #include "cli/run/command/private_folders.h"
 #include "cli/run/deputy/hold_thread.h"
 #include "cli/run/script/script_list.h"
@@ -26,6 +25,8 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 #include "common/net/message.h"
 #include "common/system/cpu_mask.h"
 #include "common/system/scheduling.h"
@@ -252,9 +253,8 @@ static void set_shm(struct parts *p, const struct run_opts *o)
 	/* A family has it in any case, and a restored job keeps its choice. */
 	if (o->own_shm || o->spread || o->automatic || o->restore)
 		return;
-	p->spec.has_home_shm = p->spec.home_shm = o->home_shm;
-	p->start.has_names_shm = p->start.names_shm =
-		home_shm_is_named(o, p->program[0] ? p->program : o->argv[0], p->cwd);
+	p->spec.has_home_shm = p->start.has_prefers_home_shm = p->start.prefers_home_shm = true;
+	p->spec.home_shm = o->home_shm || path_is_within(p->cwd, OWN_SHM_USUAL);
 }
 
 static void set_queue(struct parts *p, const struct run_opts *o)

@@ -169,13 +169,15 @@ static int bind_to_private_mounts(const struct mosixd *d, Mosix__JobSpec *s, str
 	return 0;
 }
 
-/* A checkpoint cannot hold home's IPC, so a job with a series has its own. */
-static void choose_ipc(const Mosix__JobStart *m)
+/* MPI needs the memory of a resident job's own node. Without a tether, nothing fetches a job. */
+static void choose_sharing(const Mosix__JobStart *m)
 {
 	Mosix__JobSpec *s = m->spec;
+	const bool is_of_home = job_spec_never_moves(s) || !s->resident;
 
+	s->has_home_shm = s->home_shm = s->home_shm || (m->prefers_home_shm && is_of_home);
 	s->has_home_ipc = s->home_ipc =
-		job_spec_never_moves(s) && !s->checkpoint_every && !m->own_ipc;
+		!m->own_ipc && is_of_home && (s->tethered || job_spec_never_moves(s));
 }
 
 int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e)
@@ -187,7 +189,7 @@ int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct e
 	    job_admit_caller(c, m->spec, e) < 0 || family_admit(c, m, e) < 0 ||
 	    job_spec_default_network(c->d, m, e) < 0)
 		return -EINVAL;
-	choose_ipc(m);
+	choose_sharing(m);
 	checkpoint_choose_fence(m->spec);
 	if (bind_to_private_mounts(c->d, m->spec, e) < 0)
 		return -EINVAL;

@@ -11,7 +11,6 @@
 #include "common/fail_point.h"
 #include "common/system/cgroup.h"
 #include "common/system/freeze_mark.h"
-#include "job/container/ipc_names.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/returned.h"
@@ -43,7 +42,6 @@ struct sample {
 	struct pipe_waiter waiter; /* if it has waited since the last search */
 	struct awaited_input input;
 	char mapping[PULL_TEXT_MAX]; /* why a mapping needs home, or empty */
-	struct ipc_names ipc;
 };
 
 struct stats {
@@ -119,15 +117,6 @@ static void find_written_mapping(const struct job_copy *c, char ret[PULL_TEXT_MA
 	next_usec = clock_usec() + MIN(clock_usec() - begun_usec, STALL_USEC) * share;
 }
 
-/* Runs in the inspector. A bound job has keys of its own only at its user's wish. */
-static void find_ipc_names(const struct job_copy *c, struct ipc_names *ret)
-{
-	if (!job_spec_shares_ipc(c->spec) && !job_spec_never_moves(c->spec))
-		ipc_names_add_keys(ret, c->init);
-	if (!job_spec_shares_shm(c->spec))
-		ipc_names_add_semaphores(ret, &c->container);
-}
-
 /* Runs in the inspector. The question says whether a stop is suspected. */
 static int take_sample(const struct job_copy *c, const void *question, void *answer)
 {
@@ -145,7 +134,6 @@ static int take_sample(const struct job_copy *c, const void *question, void *ans
 	ret->listens = !ret->is_first && is_listening(c);
 	find_lasting_waiter(c, &ret->waiter);
 	find_written_mapping(c, ret->mapping);
-	find_ipc_names(c, &ret->ipc);
 	if (c->spec->automatic)
 		awaited_input_search(&ret->input, c->cgroup);
 	if (c->spec->automatic && job_copy_is_at_home(c))
@@ -190,11 +178,9 @@ static void tell_of_memory(struct stats *s)
 	s->has_told_of_memory = true;
 }
 
-/* @ipc may be NULL. */
-static void send_stats(struct stats *s, const struct usage_numbers *n, struct ipc_names *ipc)
+static void send_stats(struct stats *s, const struct usage_numbers *n)
 {
 	Mosix__GuestStats m = MOSIX__GUEST_STATS__INIT;
-	char *names[IPC_NAMES_MAX];
 
 	m.has_job = m.has_gen = m.has_cpu_usec = m.has_rss = m.has_processes = true;
 	m.has_stopped = m.has_demand = m.has_used = m.has_file_bytes = true;
@@ -218,39 +204,24 @@ static void send_stats(struct stats *s, const struct usage_numbers *n, struct ip
 						cgroup_is_freeze_requested(s->copy->cgroup);
 	if (m.awaits_memory && s->reported.awaits_memory)
 		tell_of_memory(s);
-	m.ipc_names = names;
-	m.n_ipc_names = ipc ? MIN(ipc->count, IPC_NAMES_MAX) : 0;
-	for (size_t i = 0; i < m.n_ipc_names; i++) {
-		names[i] = ipc->names[i];
-		names[i][IPC_NAME_MAX - 1] = '\0';
-	}
 	probes_report(s->probes, &m);
 	returned_report(&m);
 	daemon_send(s->daemon, MOSIX__MSG_TYPE__MSG_GUEST_STATS, &m.base);
-	/* An idle child may wait for something that only a sample finds, and home forgets names. */
-	if (has_changed(s, &m) || s->copy->spec->automatic || m.n_ipc_names)
+	/* An idle child may wait for something that only a sample finds. */
+	if (has_changed(s, &m) || s->copy->spec->automatic)
 		s->interval = ACTIVE;
 	else if (s->interval < IDLE_MAX)
 		s->interval *= 2;
-	m.ipc_names = NULL;
-	m.n_ipc_names = 0;
 	s->reported = m;
 }
 
-/* The writer for a child is a relative. That for another job may be anywhere, so the job stays. */
 static void on_written_mapping(struct stats *s, char why[PULL_TEXT_MAX])
 {
-	const bool is_child = s->copy->spec->automatic;
-
 	why[PULL_TEXT_MAX - 1] = '\0';
 	if (!s->has_told_of_mapping)
-		daemon_tell_user(
-			s->daemon, "%s, and may have missed changes to it%s", why,
-			is_child ? ""
-				 : "; start the job and the file's writer at home (mosix-run -h)");
+		daemon_tell_user(s->daemon, "%s, and may have missed changes to it", why);
 	s->has_told_of_mapping = true;
-	if (is_child)
-		tether_pull(s->tether, why);
+	tether_pull(s->tether, why);
 }
 
 void stats_send_cpu(const struct stats *s)
@@ -270,7 +241,7 @@ void stats_send_cpu(const struct stats *s)
 static void report_stop(struct stats *s)
 {
 	if (s->copy->stopped != s->reported.stopped)
-		send_stats(s, &s->last_numbers, NULL);
+		send_stats(s, &s->last_numbers);
 }
 
 static void on_sample(void *arg, void *answer)
@@ -293,7 +264,7 @@ static void on_sample(void *arg, void *answer)
 		s->last_numbers = sample->numbers;
 		s->listens = sample->listens;
 		s->is_crowded = sample->is_crowded;
-		send_stats(s, &sample->numbers, &sample->ipc);
+		send_stats(s, &sample->numbers);
 		if (!s->reported.awaits_memory)
 			probes_start(s->probes, &sample->numbers, sample->has_stopped_vfork);
 	} else if (!sample) {

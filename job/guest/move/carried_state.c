@@ -41,7 +41,7 @@ int carried_state_pack(struct guest *g, const struct known_disks *disks, uint8_t
 		r = family_steps_pack(&p);
 	if (!job_copy_is_saving(&g->copy) || g->copy.parking) {
 		kill_orders_pack(g->kill_orders, &p);
-		pack_u8(&p, g->copy.watches_names);
+		pack_u8(&p, 0); /* parked images have this byte */
 		tether_pack(g->tether, &p);
 		if (r >= 0)
 			r = lent_files_pack(&g->copy, g->streams, &p);
@@ -102,7 +102,8 @@ int carried_state_unpack(struct guest *g, const uint8_t *data, size_t len,
 	if (is_move) {
 		g->signal_seq = signal_seq;
 		kill_orders_unpack(g->kill_orders, &u);
-		g->copy.watches_names = u.len && unpack_bool(&u);
+		if (u.len)
+			(void)unpack_u8(&u);
 		tether_unpack(g->tether, &u);
 		lent_files_unpack(&g->copy, &u);
 	} else {

@@ -55,6 +55,7 @@ static struct movable_job describe_job(const struct job_copy *c, const struct qu
 		.has_network = c->spec->network,
 		.is_in_family = job_spec_is_in_family(c->spec),
 		.is_automatic_child = c->spec->automatic,
+		.has_home_ipc = job_spec_shares_ipc(c->spec),
 	};
 }
 
@@ -78,7 +79,6 @@ static void find_harm(const struct movable_job *job, struct snapshot *s, struct 
 	ret->listening = m.listening;
 	ret->pipe = m.pipe;
 	ret->has_updated_file = m.has_updated_file;
-	ret->watches_names = m.watches_names;
 	ret->has_job_control = m.has_job_control;
 	ret->shares_with_family = m.shares_with_family;
 }
@@ -120,7 +120,7 @@ static void find_frozen_moment(const struct job_copy *c, const struct movable_jo
 		m->kind = MOMENT_BAD;
 		err_set(&m->why, 0, "it keeps getting signals; try again");
 	}
-	if (find_first(job, s, FAMILY_DELAYS, &m->why) > 0)
+	if (find_first(job, s, DELAYS_FROZEN, &m->why) > 0)
 		m->kind = MOMENT_BAD;
 	/* A move ends safely if its restore fails, but a saved job is restored only much later. */
 	if (job_copy_is_saving(c) && m->kind < MOMENT_WALK &&

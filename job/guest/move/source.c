@@ -743,11 +743,6 @@ static void report_frozen(struct guest *g, const struct obstacles *o)
 	source.disks = o->disks;
 	source.lacks_updated_files = !o->has_updated_file;
 	source.lacks_locks = !o->moment.has_locks;
-	g->copy.watches_names = o->watches_names;
-	if (g->copy.watches_names && source.to.node != g->copy.spec->home &&
-	    (!g->copy.spec->tethered || job_copy_is_saving(&g->copy)))
-		move_warn_of_harm(g, "the job watches for new files, and may stop that on a remote "
-				     "disk, as tail -F does; start it on the other node.");
 	/* Home counts the downtime from the freeze. */
 	move_note_step("frozen");
 	m.phase = (char *)"frozen";

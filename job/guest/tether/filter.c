@@ -25,6 +25,7 @@
 #include "common/array.h"
 #include "job/carried/filter_words.h"
 #include "job/container/descriptor_spec.h"
+#include "job/container/job_spec.h"
 #include "job/cpus/seen_cpus.h"
 #include "job/guest/lent_files.h"
 #include "job/guest/tether/shared_input.h"
@@ -61,12 +62,14 @@ static const struct sock_filter mappings[] = {
 	SKIP(BPF_JSET, MAP_SHARED, 0, 1), HOLD,          ALLOW,
 };
 
-/* System V IPC and named pipes work only at home. */
+/* System V IPC works only at home. */
 static const struct sock_filter ipc_calls[] = {
 	SKIP(BPF_JEQ, SYS_semtimedop, 4, 0), SKIP(BPF_JGE, SYS_shmget, 0, 4),
 	SKIP(BPF_JGT, SYS_shmctl, 0, 2),     SKIP(BPF_JGE, SYS_semget, 0, 2),
 	SKIP(BPF_JGT, SYS_msgctl, 1, 0),     HOLD,
 };
+
+static const struct sock_filter watches[] = {SKIP(BPF_JEQ, SYS_inotify_add_watch, 0, 1), HOLD};
 
 static const struct sock_filter hasty_opens[] = {
 	HOLD_HASTY_OPEN(SYS_open, args[1]),
@@ -340,7 +343,6 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	/* A resident job gets no stand-in later. To hold sendmsg() halves MPICH's bandwidth. */
 	const bool has_stand_ins = is_away && job_copy_carries(c) &&
 				   (!spec->resident || descriptor_spec_has_carried(spec));
-	const bool holds_statfs = is_away && c->watches_names;
 	const bool holds_sharing = is_away && spec->automatic;
 	const struct sock_filter head[] = {
 		TETHER_MARK,
@@ -367,7 +369,6 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		HOLD,
 		LOAD(nr),
 	};
-	const struct sock_filter statfs[] = {SKIP(BPF_JEQ, SYS_fstatfs, 0, 1), HOLD};
 	const struct sock_filter signals[] = {
 		SKIP(BPF_JEQ, SYS_kill, 0, 7),
 		LOAD(args[0]),
@@ -399,10 +400,12 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, new_programs);
 	if (c->view.token)
 		count = append_stat_calls(&c->view, ret, count);
-	if (holds_sharing)
+	if (is_away && job_spec_shares_ipc(spec))
 		APPEND(ret, count, ipc_calls);
-	if (holds_sharing || (is_away && !spec->lock))
+	if (holds_sharing || (is_away && !spec->lock)) {
 		APPEND(ret, count, hasty_opens);
+		APPEND(ret, count, watches);
+	}
 	if (is_away) {
 		APPEND(ret, count, mappings);
 		APPEND(ret, count, locks);
@@ -422,8 +425,6 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	}
 	if (holds_sockets)
 		APPEND(ret, count, sockets);
-	if (holds_statfs)
-		APPEND(ret, count, statfs);
 	if (spec->pids)
 		APPEND(ret, count, signals);
 	APPEND(ret, count, tail);

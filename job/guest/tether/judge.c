@@ -44,7 +44,6 @@
 #include "job/guest/tether/kills.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/seeks.h"
-#include "job/guest/tether/watched_disks.h"
 
 #define JUDGE_SHARE 4 /* the judge uses at most 1/JUDGE_SHARE of a CPU */
 
@@ -622,10 +621,7 @@ static int judge_as_user(struct trial *t)
 	const struct file_user user = job_spec_user(t->copy->spec);
 	const int r = file_reader_become(&user);
 
-	if (r == 0 && t->call->number == SYS_fstatfs)
-		t->verdict->kind =
-			watched_disks_answer(t->copy, t->call) ? VERDICT_DONE : VERDICT_GO_ON;
-	else if (r == 0 && (t->call->number == SYS_open || t->call->number == SYS_openat))
+	if (r == 0 && (t->call->number == SYS_open || t->call->number == SYS_openat))
 		judge_path(t, t->call->number == SYS_openat);
 	else if (r == 0 && traps_find_path(t->call->number) >= 0)
 		judge_path(t, traps_find_path(t->call->number));
@@ -686,8 +682,12 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		else if (!job_copy_is_at_home(c))
 			pull(&t, "needs the CPUs of its home for sched_%saffinity()",
 			     call->number == SYS_sched_getaffinity ? "get" : "set");
+	} else if (call->number == SYS_inotify_add_watch) {
+		pull(&t, "watches a file with inotify");
 	} else if (tether_is_ipc_call(call->number)) {
-		pull(&t, "uses System V IPC");
+		if (tasks_namespace(call->tid, "ipc") == tasks_namespace(c->init, "ipc"))
+			pull(&t, "uses System V IPC%s",
+			     c->spec->automatic ? "" : " without --own-ipc");
 	} else {
 		return judge_as_user(&t);
 	}

@@ -71,8 +71,10 @@ bool mapping_is_harmless(const struct job_copy *c, const struct held_call *call)
 	const struct proc_file file = file_of(call);
 	char name[NAME_SHOWN] = "";
 
-	return (!c->spec->automatic && !job_mark_is_set(c->job, JOB_MARK_RIVALS)) ||
-	       is_harmless(&file, name);
+	if (!c->spec->automatic && !job_mark_is_set(c->job, JOB_MARK_RIVALS) &&
+	    mapping_may_write(call))
+		return true;
+	return is_harmless(&file, name);
 }
 
 bool mapping_may_write(const struct held_call *call)
@@ -143,6 +145,16 @@ static enum mfs_gathering gather(const struct job_copy *c, const struct proc_fil
 									  : MFS_GATHER_REFUSED;
 }
 
+static bool is_shared_with_others(const struct job_copy *c, const struct held_call *call,
+				  const struct proc_file *file)
+{
+	if (c->spec->automatic)
+		return !is_guarded_by_locks(call) &&
+		       needs_home(file, shared_files_has_remote_writer);
+	return !mapping_may_write(call) && !file->writable &&
+	       needs_home(file, shared_files_has_unlocked_writer);
+}
+
 void mapping_judge(const struct job_copy *c, const struct held_call *call, struct verdict *ret)
 {
 	struct proc_file file = file_of(call);
@@ -155,8 +167,7 @@ void mapping_judge(const struct job_copy *c, const struct held_call *call, struc
 		state = gather(c, &file);
 	if (state == MFS_GATHER_REFUSED)
 		ret->kind = VERDICT_REFUSED;
-	else if (state == MFS_GATHER_DONE || (c->spec->automatic && !is_guarded_by_locks(call) &&
-					      needs_home(&file, shared_files_has_remote_writer)))
+	else if (state == MFS_GATHER_DONE || is_shared_with_others(c, call, &file))
 		ret->kind = VERDICT_PULL;
 	if (ret->kind != VERDICT_GO_ON)
 		describe(&file, ret->text);

@@ -2,8 +2,8 @@
 /*
  * Decides which shared mappings need home. Only the processes of one node share a file's pages.
  * So neither an automatic child nor anybody elsewhere may be able to write a file that the child
- * maps. Another job comes home if it maps a file that it and others write without locks, and
- * so do those others. A search finds the read-only mappings that lag.
+ * maps. Another job comes home if it maps a file that others write without locks; if it
+ * writes too, so do those others. A search finds the read-only mappings that lag.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_MAPPINGS_H
 #define MOSIX_JOB_GUEST_TETHER_MAPPINGS_H

@@ -45,8 +45,7 @@ struct watcher {
 	uint64_t inode;
 	uint64_t job; /* the first that was found with this watch, or 0 */
 	uint32_t uid, gid;
-	uint32_t mask;    /* inotify(7) events */
-	uint32_t seconds; /* how far back changes may have been missed */
+	uint32_t mask; /* inotify(7) events */
 };
 
 struct change {

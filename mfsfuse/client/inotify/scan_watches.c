@@ -11,17 +11,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
-#include "common/clock.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
-#include "common/mfs/events.h"
 #include "common/number.h"
 #include "common/system/cgroup.h"
 #include "common/system/proc.h"
@@ -33,12 +29,6 @@
 #define PROCESSES_MAX 4096 /* per job */
 #define USER_ROWS_MAX 10000u
 #define FDINFO_MAX (4 << 20)
-/*
- * A process younger than YOUNG_SECONDS may have just moved here. It may have missed the changes
- * during its lifetime and during the move's pause, which counts as at least PAUSE_SECONDS.
- */
-#define YOUNG_SECONDS 60u
-#define PAUSE_SECONDS 5u
 
 struct row {
 	struct row_key {
@@ -47,9 +37,7 @@ struct row {
 		uint32_t pad;
 	} key;
 	struct watcher w;
-	uint32_t mask;      /* found in the current scan */
-	int64_t arrived_ms; /* when the latest of its jobs moved here */
-	bool new_arrival;   /* that job still needs its missed events */
+	uint32_t mask; /* found in the current scan */
 	UT_hash_handle hh;
 };
 
@@ -61,8 +49,7 @@ static unsigned int kernel_dev, sealed_dev; /* the mounts' devices, in the kerne
 
 struct owner {
 	uint64_t job;
-	uint32_t uid, gid, seconds; /* seconds: how far back changes may have been missed */
-	int64_t arrived_ms;         /* 0 unless its job has just moved here */
+	uint32_t uid, gid;
 };
 
 /* Returns NULL if out of memory or if the user has reached the limit. */
@@ -77,13 +64,7 @@ static struct row *row_new(const struct row_key *key, const struct owner *o)
 		user_count_remove(&users, o->uid);
 		return NULL;
 	}
-	r->w = (struct watcher){
-		.inode = key->inode,
-		.job = o->job,
-		.uid = o->uid,
-		.gid = o->gid,
-		.seconds = o->seconds,
-	};
+	r->w = (struct watcher){.inode = key->inode, .job = o->job, .uid = o->uid, .gid = o->gid};
 	return r;
 }
 
@@ -102,14 +83,8 @@ static void add_watch(uint64_t inode, uint32_t mask, const struct owner *o)
 	HASH_FIND(hh, rows, &key, sizeof(key), r);
 	if (!r)
 		r = row_new(&key, o);
-	if (!r)
-		return;
-	r->mask |= mask;
-	if (o->arrived_ms > r->arrived_ms || (o->arrived_ms && r->new_arrival)) {
-		r->w.seconds = r->new_arrival ? MAX(r->w.seconds, o->seconds) : o->seconds;
-		r->arrived_ms = MAX(r->arrived_ms, o->arrived_ms);
-		r->new_arrival = true;
-	}
+	if (r)
+		r->mask |= mask;
 }
 
 /* Parses "inotify wd:1 ino:… sdev:83 mask:2 … fhandle-bytes:c fhandle-type:81 f_handle:…". */
@@ -140,33 +115,7 @@ static void scan_descriptor(pid_t pid, const char *number, const struct owner *o
 		parse_fdinfo_line(line, o);
 }
 
-/* Adds the move's pause to @o if the job in @cgroup (NULL: none) has just moved here. */
-static void add_pause(const char *cgroup, struct owner *o)
-{
-	struct mfs_events_pause pause;
-
-	if (!cgroup || getxattr(cgroup, MFS_EVENTS_PAUSE, &pause, sizeof(pause)) != sizeof(pause) ||
-	    clock_ms() - pause.end_ms > (int64_t)YOUNG_SECONDS * 1000)
-		return;
-	o->arrived_ms = pause.end_ms;
-	o->seconds = MAX(o->seconds, (uint32_t)((clock_ms() - pause.begin_ms) / 1000) + 2);
-}
-
-static bool owner_of(pid_t pid, const char *cgroup, struct owner *ret)
-{
-	const uint64_t ticks = (uint64_t)sysconf(_SC_CLK_TCK);
-	struct proc_stat st;
-	uint64_t age;
-
-	if (proc_stat(pid, &st) < 0 || proc_fs_ids(pid, &ret->uid, &ret->gid) < 0)
-		return false;
-	age = (uint64_t)clock_read_nsec(CLOCK_BOOTTIME) / 1000000000 - st.start / ticks;
-	ret->seconds = PAUSE_SECONDS + (age < YOUNG_SECONDS ? (uint32_t)age : 0);
-	add_pause(cgroup, ret);
-	return true;
-}
-
-static void scan_process(pid_t pid, uint64_t job, const char *cgroup)
+static void scan_process(pid_t pid, uint64_t job)
 {
 	_cleanup_(proc_fds_done) struct proc_fds fds = {0};
 	struct owner o = {.job = job};
@@ -175,7 +124,7 @@ static void scan_process(pid_t pid, uint64_t job, const char *cgroup)
 		return;
 	while (proc_fds_next(&fds))
 		if (proc_fds_is(&fds, "anon_inode:inotify") &&
-		    (o.seconds || owner_of(pid, cgroup, &o)))
+		    proc_fs_ids(pid, &o.uid, &o.gid) == 0)
 			scan_descriptor(pid, fds.name, &o);
 }
 
@@ -187,7 +136,7 @@ static bool scan_job(const char *path, uint64_t job, void *arg)
 	int n = cgroup_pids(path, pids, PROCESSES_MAX);
 
 	for (int i = 0; i < n && i < PROCESSES_MAX; i++)
-		scan_process(pids[i], job, path);
+		scan_process(pids[i], job);
 	return false;
 }
 
@@ -206,7 +155,7 @@ static void scan_all(void)
 		return;
 	while ((e = readdir(d))) {
 		if (*e->d_name >= '0' && *e->d_name <= '9')
-			scan_process((pid_t)number_after(e->d_name, "", 10), 0, NULL);
+			scan_process((pid_t)number_after(e->d_name, "", 10), 0);
 	}
 }
 
@@ -227,11 +176,10 @@ static int send_differences(int sock)
 	int err = 0;
 
 	HASH_ITER (hh, rows, r, next) {
-		const bool changed = r->mask != r->w.mask || r->new_arrival;
+		const bool changed = r->mask != r->w.mask;
 
 		r->w.mask = r->mask;
 		r->mask = 0;
-		r->new_arrival = false;
 		if (err == 0 && changed && r->w.mask)
 			err = send_watcher(sock, &r->w);
 	}

@@ -27,6 +27,7 @@
 
 #define PROGRAM "mosix-mfs-inotify"
 #define RESTART_SECONDS 5
+#define UNSEEN_SECONDS 5 /* for which a new watch may have existed before a scan found it */
 
 enum row_state {
 	ROW_NEW,      /* in new_rows: the server must be asked */
@@ -44,7 +45,7 @@ struct row {
 	struct watcher w;
 	struct inode *inode; /* a counted reference */
 	enum row_state state;
-	uint64_t disconnected_ms; /* when the connection broke; 0: use w.seconds */
+	uint64_t disconnected_ms; /* when the connection broke; 0 for a new watch */
 	struct row *prev, *next;
 	UT_hash_handle hh;
 };
@@ -126,7 +127,7 @@ static void subscribe(struct inode *i, const struct watcher *w, uint64_t disconn
 	/* A connection loses events for a while before it counts as broken. */
 	c->h.b = disconnected_ms
 			 ? ((uint64_t)clock_ms() - disconnected_ms + PEER_SILENCE_MS) / 1000 + 2
-			 : w->seconds;
+			 : UNSEEN_SECONDS;
 	c->h.c = !disconnected_ms;
 	call_send(c, done_subscribe);
 }

@@ -56,8 +56,6 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 		writer_close(n->writer, n->fd);
 		return -ENOMEM;
 	}
-	if (n->may_map)
-		writer_allow_mapping(n->writer, n->fd, node);
 	f->id = id;
 	f->uid = n->uid;
 	f->node = *node;
@@ -69,6 +67,8 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 		    &st);
 	f->dir = S_ISDIR(st.stx_mode);
 	f->is_remote = st.stx_mask && mounts_peek(&st).remote;
+	if (n->may_map)
+		writer_allow_mapping(n->writer, n->fd, node, f->is_remote);
 	f->appends = (n->flags & O_ACCMODE) != O_RDONLY && fcntl(n->fd, F_GETFL) & O_APPEND;
 	if (!n->writer)
 		f->program = program_use_new(s, node, n->fd, f->is_remote);

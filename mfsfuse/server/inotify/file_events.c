@@ -2,8 +2,8 @@
 /*
  * Implements MFS_OP_EVENTS and sends the events (file_events.h). Each session whose client watches
  * a file has its own queue of changes and thread. The event bits are the same in inotify, in
- * fanotify and on the wire. For a job that has just moved, it guesses the missed events from
- * timestamps.
+ * fanotify and on the wire. For a new watch, and after a lost connection, it guesses the missed
+ * events from timestamps.
  */
 #include "mfsfuse/server/inotify/file_events.h"
 
@@ -26,7 +26,6 @@
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/changes/queue.h"
 #include "mfsfuse/server/files/handles.h"
-#include "mfsfuse/server/inotify/event_record.h"
 #include "mfsfuse/server/session/connection.h"
 
 #define WATCHED_MAX 100000u /* per session */
@@ -121,23 +120,12 @@ static void send_event(const struct events *ev, const struct watched_handle *h, 
 		(void)conn_callback(ev->s, &hdr, name);
 }
 
-static void record_watched_event(const struct events *ev, const struct watched_object *w,
-				 uint64_t mask, uint64_t move, const char *name)
-{
-	event_record_add(ev->s, &w->key, mask & (w->mask | FAN_ONDIR), move, name);
-}
-
-/*
- * Records an event and sends it to the client. @own: the client made the change itself, and its
- * kernel has already notified its programs.
- */
 static void report_event(const struct events *ev, const struct watched_object *w, uint64_t mask,
-			 const char *name, bool own)
+			 const char *name)
 {
 	const struct watched_handle *h;
 
-	record_watched_event(ev, w, mask, 0, name);
-	LL_FOREACH (own ? NULL : w->handles, h)
+	LL_FOREACH (w->handles, h)
 		send_event(ev, h, mask, 0, name);
 }
 
@@ -173,9 +161,10 @@ static const struct watched_handle *find_other_half(const struct watched_handle 
 }
 
 /* Sends both halves of a rename back to back, because the client pairs consecutive events. */
-static void send_rename_events(struct events *ev, const struct change_event *e,
-			       const struct watched_object *from, const struct watched_object *to)
+static void report_rename(struct events *ev, const struct change_event *e)
 {
+	const struct watched_object *from = find_watched(ev, &e->dir),
+				    *to = find_watched(ev, &e->new_dir);
 	const uint64_t dir = e->mask & FAN_ONDIR;
 	const struct watched_handle *h, *other;
 
@@ -189,22 +178,6 @@ static void send_rename_events(struct events *ev, const struct change_event *e,
 		if (!find_other_half(h, FAN_MOVED_TO, from, FAN_MOVED_FROM))
 			send_event(ev, h, FAN_MOVED_TO | dir, 0, e->new_dir.name);
 	}
-}
-
-static void report_rename(struct events *ev, const struct change_event *e, bool own)
-{
-	const struct watched_object *from = find_watched(ev, &e->dir),
-				    *to = find_watched(ev, &e->new_dir);
-	const uint64_t dir = e->mask & FAN_ONDIR;
-	const bool both = from && to && from->mask & FAN_MOVED_FROM && to->mask & FAN_MOVED_TO;
-	const uint64_t move = both ? ++ev->last_move : 0;
-
-	if (from)
-		record_watched_event(ev, from, FAN_MOVED_FROM | dir, move, e->dir.name);
-	if (to)
-		record_watched_event(ev, to, FAN_MOVED_TO | dir, move, e->new_dir.name);
-	if (!own)
-		send_rename_events(ev, e, from, to);
 }
 
 /* Returns the events of a file that the client gets through each handle of its directory. */
@@ -229,23 +202,19 @@ static void handle_watch_event(const struct change_event *e, void *arg)
 	const struct watched_object *self = find_watched(ev, &e->self);
 	const uint64_t by_name = e->mask & events_by_name(dir);
 	const uint64_t of_self = e->mask & (FILE_EVENTS | SELF_EVENTS) & ~by_name;
-	bool own;
 
-	if (e->mask & FAN_Q_OVERFLOW)
+	/* The client's kernel has told its programs of their own changes. */
+	if (e->mask & FAN_Q_OVERFLOW || is_worker_of(e->tid, ev->s))
 		return;
-	own = is_worker_of(e->tid, ev->s);
-	/* A job that moves home needs a record for the file as well as for the directory. */
-	if (dir && self)
-		record_watched_event(ev, self, by_name, 0, NULL);
 	if (e->mask & FAN_RENAME)
-		report_rename(ev, e, own);
+		report_rename(ev, e);
 	if (dir)
 		report_event(ev, dir, e->mask & ~(uint64_t)(RENAME_EVENTS | SELF_EVENTS),
-			     e->dir.name, own);
+			     e->dir.name);
 	if (!self && !entry_name(&e->dir))
 		self = find_watched(ev, &e->dir);
 	if (self && of_self)
-		report_event(ev, self, of_self | (e->mask & FAN_ONDIR), NULL, own);
+		report_event(ev, self, of_self | (e->mask & FAN_ONDIR), NULL);
 }
 
 static void *event_thread(void *arg)
@@ -467,7 +436,7 @@ static void send_new_names(const struct events *ev, const struct watched_handle 
 }
 
 /*
- * Reports events that a program may have missed while it moved. A file that has changed gets a
+ * Reports events that a program may have missed lately. A file that has changed gets a
  * modification event, and a directory gets events for its new names. The caller holds ev->lock.
  */
 static void send_missed_events(struct events *ev, const struct request *rq, int fd)

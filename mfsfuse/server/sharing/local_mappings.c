@@ -8,6 +8,8 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
+#include <linux/magic.h>
 
 #include "common/log.h"
 #include "mfsfuse/server/base/server.h"
@@ -68,23 +70,41 @@ static struct gate gate = {
 	.fan = -1,
 };
 
-/* A program that truncates the file or appends to it is unlikely to share memory through it. */
-static bool local_open_needs_decision(const struct gate_event *event)
+enum open_use { OPENS_OTHERWISE, OPENS_TO_VIEW, OPENS_TO_SHARE };
+
+/*
+ * A program that truncates the file or appends to it is unlikely to share memory through it. A
+ * reader on tmpfs expects to see each store at once.
+ */
+static enum open_use find_use(const struct gate_event *event)
 {
 	const struct gate_call c = gate_call_read(event->tid);
-	const unsigned long flags = c.args[c.number == SYS_open ? 1 : 2];
+	const unsigned long flags =
+		c.args[c.number == SYS_open ? 1 : 2] & (O_ACCMODE | O_TRUNC | O_APPEND);
+	struct statfs fs;
 
-	return (c.number == SYS_open || c.number == SYS_openat) &&
-	       (flags & (O_ACCMODE | O_TRUNC | O_APPEND)) == O_RDWR &&
-	       !gate_call_is_restore(event->tid);
+	if (c.number != SYS_open && c.number != SYS_openat)
+		return OPENS_OTHERWISE;
+	if (flags == O_RDONLY && fstatfs(event->fd, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
+		return OPENS_TO_VIEW;
+	return flags == O_RDWR ? OPENS_TO_SHARE : OPENS_OTHERWISE;
+}
+
+static bool local_open_needs_decision(const struct gate_event *event)
+{
+	return find_use(event) != OPENS_OTHERWISE && !gate_call_is_restore(event->tid);
 }
 
 static bool local_open_decide(const struct gate_event *event)
 {
 	struct mfs_fh node;
 
-	return !writers_find_mappable(event->fd, &node) || !mappers_exist(NULL, &node, -1) ||
-	       local_maps_decide(event);
+	if (!writers_find_mappable(event->fd, &node) || !mappers_exist(NULL, &node, -1))
+		return true;
+	if (find_use(event) == OPENS_TO_SHARE)
+		return local_maps_decide(event);
+	(void)mappers_call_home(event->fd);
+	return true;
 }
 
 /* The fallback for files where the kernel sends no event for mmap(). */
@@ -102,16 +122,9 @@ void local_maps_start(void)
 	gate_start(&open_gate);
 }
 
-static atomic_bool guards_opens;
-
-void local_maps_guard_opens(bool on)
-{
-	guards_opens = on;
-}
-
 void local_maps_guard(int fd)
 {
-	if (!gate_watch_access(&gate, fd) && guards_opens)
+	if (!gate_watch_access(&gate, fd))
 		(void)gate_watch(&open_gate, fd);
 }
 

@@ -3,8 +3,8 @@
  * Makes mosix-mfsd refuse shared mappings to this node's own processes while a client may have the
  * file mapped and no program uses locks. mmap(2) waits for jobs to come home, or fails with EBUSY.
  * Only Linux 6.14 and later send a permission event for mmap(2), and only on ext4, xfs and btrfs.
- * Elsewhere the administrator can make opens for reading and writing fail with EPERM instead, while
- * a client really has the file mapped.
+ * Elsewhere an open for reading and writing waits instead, or fails with EPERM, while a client
+ * really has the file mapped.
  *
  * The kernel sends the same event for each read and write. So the gate ignores all three calls
  * until a local process opens the file for reading and writing.
@@ -13,7 +13,6 @@
 #define MOSIX_MFSFUSE_SERVER_SHARING_LOCAL_MAPPINGS_H
 
 void local_maps_start(void);
-void local_maps_guard_opens(bool on);
 /* Guards the file against processes that open it from now on. */
 void local_maps_guard(int fd);
 void local_maps_release(int fd);

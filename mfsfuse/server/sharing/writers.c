@@ -144,14 +144,15 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	return w;
 }
 
-void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node)
+void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node, bool is_remote)
 {
 	if (!w || !w->reads)
 		return;
 	LOCK_SCOPE(&lock);
 	w->may_map = true;
 	w->file->node = *node;
-	if (w->file->mappers++ == 0 && !w->file->locked)
+	/* A gate opens the file as root, which a network file system may refuse. */
+	if (w->file->mappers++ == 0 && !w->file->locked && !is_remote)
 		local_maps_guard(fd);
 }
 

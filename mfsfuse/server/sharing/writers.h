@@ -22,7 +22,7 @@ struct writer *writer_new(struct session *s, int fd, int flags);
 /*
  * Records that the client lets programs map the file. After this, only writer_close() may free @w.
  */
-void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node);
+void writer_allow_mapping(struct writer *w, int fd, const struct mfs_fh *node, bool is_remote);
 /*
  * Closes @fd and then frees its writer, which may be NULL. close(2) can be slow, and until it
  * returns the descriptor must not be mistaken for that of a local process.

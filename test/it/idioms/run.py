@@ -12,7 +12,6 @@ import itertools
 import json
 import os
 import random
-import re
 import shutil
 import signal
 import subprocess
@@ -37,8 +36,6 @@ SETTINGS = {"plain": ("", ""), "spread": FAMILY, "logged": FAMILY,
 # These kinds are known to differ (doc/manual/silent-limits.md, doc/tether.md), so only --kinds draws them.
 FAULTY = ["copy-readers/*", "after-close/home", "after-close/moved", "after-close/spread",
           "close-then-post/spread", "later-input/*", "held/*"]
-# mosix-run says this if one of our moves has displaced one of its own.
-OWN_MOVE_NOTICE = re.compile(rb"mosix-run: .* waits at home .*: a user's move has taken precedence\n")
 HANGS = "it hangs"
 moves = []
 
@@ -118,7 +115,6 @@ def play(options, files, setting, is_logged):
         try:
             output, errors = process.communicate(timeout=options.patience)
             output, errors = [Path(log.name).read_bytes() for log in logs] or [output, errors]
-            errors = OWN_MOVE_NOTICE.sub(b"", errors)
             result = [f"status {process.returncode}"] + summary("output", output) + summary("errors", errors)
         except subprocess.TimeoutExpired:
             end_session(process.pid)

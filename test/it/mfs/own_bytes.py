@@ -285,7 +285,7 @@ def snapshot():
 def subvolumes():
     """The job watches a directory on each of two subvolumes, and on another disk."""
     directories = ["subvolume", "second", "/srv/own"]
-    job = Job()
+    job = Job("-n", "n2", "--lock")
     job("(libc := __import__('ctypes').CDLL(None)) and (fd := libc.inotify_init1(os.O_NONBLOCK))")
     for directory in directories:
         job(f"libc.inotify_add_watch(fd, b'{directory}', 0x100)")

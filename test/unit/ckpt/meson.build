@@ -8,7 +8,6 @@ unit_tests += {
   'ckpt_image_fix': [[], [dep_ckpt_worker]],
   'ckpt_inherited_areas': [['../../ckpt/preload/restore/inherited_areas.c'], [dep_common]],
   'ckpt_inject': [[], [dep_ckpt_worker]],
-  'ckpt_inotify_queue': [[], [dep_ckpt_worker]],
   'ckpt_interrupted_calls': [[], [dep_ckpt]],
   'ckpt_job_clocks': [[], [dep_ckpt_worker]],
   'ckpt_movable': [[], [dep_ckpt]],

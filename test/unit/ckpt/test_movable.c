@@ -521,18 +521,9 @@ static int make_watch(void)
 	return inotify_add_watch(inotify_init(), "/proc/self/exe", IN_DELETE_SELF) < 0;
 }
 
-static int make_unread_event(void)
-{
-	const int fd = inotify_init();
-
-	close_others();
-	return inotify_rm_watch(fd, inotify_add_watch(fd, "/", IN_DELETE_SELF)); /* IN_IGNORED */
-}
-
 static void test_unread(void **state)
 {
-	expect(make_watch, "");
-	expect(make_unread_event, "has unread inotify events");
+	expect(make_watch, "watches files with inotify");
 	expect(make_corked, "has a UDP socket with the option UDP_CORK");
 	expect(make_empty_datagram, "has not yet read an empty datagram");
 	expect(make_credentials, "has not yet read a message with its sender's credentials");

@@ -14,6 +14,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
+#include <sys/shm.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
@@ -196,6 +197,13 @@ static bool make_deleted_directory(void)
 	return mkdir("gone", 0700) == 0 && chdir("gone") == 0 && rmdir("../gone") == 0;
 }
 
+static bool make_segment(void)
+{
+	const int id = shmget(IPC_PRIVATE, 1, 0600);
+
+	return (intptr_t)shmat(id, nullptr, 0) != -1 && shmctl(id, IPC_RMID, nullptr) == 0;
+}
+
 static bool make_traced(void)
 {
 	return ptrace(PTRACE_TRACEME, 0, NULL, NULL) == 0;
@@ -203,7 +211,7 @@ static bool make_traced(void)
 
 #define R REFUSES
 #define D DELAYS
-#define F FAMILY_DELAYS
+#define F DELAYS_FROZEN
 #define V VETOES
 #define B DISCOURAGES
 
@@ -238,8 +246,9 @@ static const struct sample {
 	{make_walk, {D, D, D, D}, ", whose device differs on another node, in process"},
 	{make_updated_file, {B, 0, V, B | V}, ") open for update; close it"},
 	{make_partial_lock, {R, 0, R | V, R | V}, "has locked a part of /tmp/"},
-	{make_unread_event, {R, R | D, R | D, R}, "it has unread inotify events"},
-	{make_name_watch, {B, 0, 0, B}, "watches for new files"},
+	{make_unread_event, {D, D, D, D}, "it has unread inotify events"},
+	{make_name_watch, {R | F, 0, 0, R | F}, "watches files with inotify"},
+	{make_segment, {R | F, R, R, V}, "has attached System V shared memory of its home"},
 	{make_thread_file,
 	 {R, R, R, R | V},
 	 "/stat open (descriptor 0): files of threads cannot move"},
@@ -310,6 +319,7 @@ static struct movable_job job_for(enum purpose purpose)
 				    .uid = getuid(),
 				    .parked_bytes_max = UINT64_MAX,
 				    .is_at_home = true,
+				    .has_home_ipc = true,
 				    .is_in_family = true,
 				    .is_automatic_child = true};
 }

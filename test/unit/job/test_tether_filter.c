@@ -17,7 +17,15 @@
 
 #define IS_HELD(call, ...) is_held((struct seccomp_data){.nr = (call), .args = {__VA_ARGS__}})
 
-enum { AWAY = 1, AUTOMATIC = 2, TAIL = 4, PLACED = 8, NETWORK = 16, NO_PIDS = 32, TRAITS_END = 64 };
+enum {
+	AWAY = 1,
+	AUTOMATIC = 2,
+	HOME_IPC = 4,
+	PLACED = 8,
+	NETWORK = 16,
+	NO_PIDS = 32,
+	TRAITS_END = 64
+};
 enum { OWN_PID = 500, FIRST_PID = 1000, END_PID = 2000, FIRST_INPUT = 3, FIRST_FILE = 400 };
 
 static struct sock_filter filter[BPF_MAXINSNS];
@@ -70,6 +78,7 @@ static void build(unsigned int traits, uint32_t count)
 		.pid = OWN_PID,
 		.pids = traits & NO_PIDS ? NULL : &pids,
 		.automatic = !!(traits & AUTOMATIC),
+		.home_ipc = !!(traits & HOME_IPC),
 		.user_placed = !!(traits & PLACED),
 		.network = traits & NETWORK ? &network : NULL,
 		.descriptors = list,
@@ -78,10 +87,8 @@ static void build(unsigned int traits, uint32_t count)
 		.n_file_fds = count,
 		.former_output = former_output,
 	};
-	const struct job_copy c = {.tree = (char *)(traits & AWAY ? "/mfs/1" : "/"),
-				   .spec = &spec,
-				   .traps = traps,
-				   .watches_names = traits & TAIL};
+	const struct job_copy c = {
+		.tree = (char *)(traits & AWAY ? "/mfs/1" : "/"), .spec = &spec, .traps = traps};
 
 	for (uint32_t i = 0; i < count; i++) {
 		inputs[i] = (Mosix__Descriptor){.number = FIRST_INPUT + i, .on_demand = true};
@@ -142,9 +149,8 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 		return t & AWAY && !(t & (NETWORK | PLACED));
 	case SYS_flock:
 	case SYS_ptrace:
+	case SYS_inotify_add_watch:
 		return t & AWAY;
-	case SYS_fstatfs:
-		return t & AWAY && t & TAIL;
 	case SYS_shmget:
 	case SYS_shmat:
 	case SYS_shmctl:
@@ -157,7 +163,7 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 	case SYS_msgsnd:
 	case SYS_msgrcv:
 	case SYS_msgctl:
-		return t & AWAY && t & AUTOMATIC;
+		return t & AWAY && t & (AUTOMATIC | HOME_IPC);
 	case SYS_set_tid_address: /* away from home it comes with the stat calls */
 		return !(t & AWAY) && t & AUTOMATIC;
 	case SYS_setsid:
@@ -271,7 +277,7 @@ static void test_traps(void **state)
 	enum carried_mode modes[TRAPS_NUMBER_END + 1] = {0};
 
 	for (uint32_t first = 600; traps_fit(&traps); first += 7) {
-		build(AWAY | AUTOMATIC | TAIL, INIT_DESCRIPTORS_MAX);
+		build(AWAY | AUTOMATIC | HOME_IPC, INIT_DESCRIPTORS_MAX);
 		for (uint32_t fd = 590; fd <= TRAPS_NUMBER_END; fd++) {
 			assert_int_equal(IS_HELD(SYS_read, fd), modes[fd] != 0);
 			assert_int_equal(IS_HELD(SYS_mmap, [4] = fd), modes[fd] != 0);
@@ -314,7 +320,7 @@ static void test_lent_files(void **state)
 
 	for (uint32_t fd = FIRST_FILE; fd <= last; fd++)
 		lent.list[lent.count++] = fd;
-	build(AWAY | TAIL, 0);
+	build(AWAY | HOME_IPC, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(calls); i++) {
 		assert_true(IS_HELD(calls[i], FIRST_FILE));
 		assert_true(IS_HELD(calls[i], last));
