@@ -35,9 +35,11 @@ it does not save a job that is ending.
 
 Only the job's user can restore it. End the original job first; otherwise both jobs write to the same files.
 
-A restore brings back the job's processes, its memory, also that in _/dev/shm_, and its position in each open file. It tells you
-what it does to your files. For a detached job, these lines go to its output and to *mosixctl explain*. System V objects come back
-only if the job has *--own-ipc*.
+A restore brings back the job's processes, its memory, and its position in each open file. It tells you what it does to
+your files. For a detached job, these lines go to its output and to *mosixctl explain*.
+
+A file that the job has made in _/dev/shm_ counts as memory while the job has it mapped. System V objects come back only with
+*--own-ipc* or *--checkpoint-every*.
 
 A job that was saved at home is restored there, unless you ask for other nodes or for the queue. Use *--node* if
 home lacks the memory.

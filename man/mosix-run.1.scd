@@ -255,7 +255,7 @@ and free memory.
 
 *--own-ipc*
 	Give the job its own System V IPC, so that it can use that on any node, and in checkpoints. No other program can reach
-	its objects. *--resident* and *--no-tether* imply this, except with *--home*.
+	its objects. *--checkpoint-every* implies this. So do *--resident* and *--no-tether*, except with *--home*.
 
 *--own-shm*
 	Give the job its own _/dev/shm_, which moves with it. Away from home, that is much faster, as for a data loader.

@@ -23,9 +23,11 @@
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/images.pb-c.h"
+#include "ckpt/process/far_semaphore.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/files/mount_point.h"
 #include "common/files/own_shm.h"
 #include "common/net/message.h"
 #include "common/pack.h"
@@ -75,7 +77,7 @@ struct preparation {
 	int images;
 	const struct job_tree *tree;
 	FILE *paths;
-	bool needs_shm;
+	bool needs_shm, shares_shm;
 	int32_t shm_mount; /* criu's ID of the job's /dev/shm, or -1 */
 	const char *elsewhere;
 	struct err *e;
@@ -223,6 +225,13 @@ static int check_writable(int dir, const char *name)
 		       : 0;
 }
 
+/* A family finds its semaphores by their names. */
+static bool is_nameless_memory(const char *name)
+{
+	return path_is_within(name, OWN_SHM_USUAL) &&
+	       strncmp(name, FAR_FILE_PREFIX, strlen(FAR_FILE_PREFIX)) != 0;
+}
+
 static int choose_place(ProtobufCMessage *m, void *arg)
 {
 	const Image__File *f = (Image__File *)m;
@@ -244,7 +253,7 @@ static int choose_place(ProtobufCMessage *m, void *arg)
 	if (!g->goes_elsewhere)
 		g->goes_elsewhere = g->mount != f->reg->mount ||
 				    job_tree_at(p->tree, f->reg->name, check_writable) < 0;
-	p->needs_shm = p->needs_shm || g->goes_elsewhere;
+	p->needs_shm = p->needs_shm || g->goes_elsewhere || is_nameless_memory(f->reg->name);
 	return 0;
 }
 
@@ -254,12 +263,12 @@ static int note_shm_mount(ProtobufCMessage *m, void *arg)
 	struct preparation *p = arg;
 
 	if (mount->mountpoint && strcmp(mount->mountpoint, OWN_SHM_IN_FAMILY) == 0)
-		p->elsewhere = OWN_SHM_IN_FAMILY GHOST_FILES_ELSEWHERE;
-	else if (mount->mountpoint && strcmp(mount->mountpoint, OWN_SHM_USUAL) == 0 &&
-		 !p->elsewhere)
-		p->elsewhere = OWN_SHM_USUAL GHOST_FILES_ELSEWHERE;
-	else
+		p->shares_shm = true;
+	else if (!mount->mountpoint || strcmp(mount->mountpoint, OWN_SHM_USUAL) != 0 ||
+		 p->shares_shm)
 		return 0;
+	p->elsewhere = p->shares_shm ? OWN_SHM_IN_FAMILY GHOST_FILES_ELSEWHERE
+				     : OWN_SHM_USUAL GHOST_FILES_ELSEWHERE;
 	p->shm_mount = (int32_t)mount->id;
 	return 0;
 }
@@ -322,7 +331,8 @@ static int set_name(ProtobufCMessage *m, void *arg)
 	/* mosix-store tells of substitutes, and mosix-init is no file of the user. */
 	if (g->id < SUBSTITUTE_ID && !strstr(f->reg->name, "/mosix-init"))
 		warn_of_copy(p, g, f->reg->name);
-	if (g->goes_elsewhere && p->shm_mount >= 0) {
+	if ((g->goes_elsewhere || (p->shares_shm && is_nameless_memory(f->reg->name))) &&
+	    p->shm_mount >= 0) {
 		if (asprintf(&name, "%s%s", p->elsewhere, f->reg->name) < 0)
 			return -ENOMEM;
 		free(f->reg->name);
@@ -433,7 +443,8 @@ int ghost_files_prepare(struct ghost_files **ret, int images, const struct job_t
 			struct err *e)
 {
 	struct ghost_files *g = calloc(1, sizeof(*g));
-	struct preparation p = {g, images, tree, NULL, false, -1, NULL, e};
+	struct preparation p = {
+		.files = g, .images = images, .tree = tree, .shm_mount = -1, .e = e};
 	int r = -ENOMEM;
 
 	if (g && (p.paths = open_memstream(&g->paths, &g->paths_len))) {

@@ -6,7 +6,8 @@
  *
  * So a copy always belongs to the user, and if the user cannot create files where the original was,
  * it goes to GHOST_FILES_ELSEWHERE followed by the original path. The usual case is a library that
- * an upgrade has replaced. For mosix-init, see ckpt/files/former_init.h.
+ * an upgrade has replaced. A deleted file of home's /dev/shm goes there too, where it is local and
+ * its name is nobody else's. For mosix-init, see ckpt/files/former_init.h.
  */
 #ifndef MOSIX_CKPT_CRIU_GHOST_FILES_H
 #define MOSIX_CKPT_CRIU_GHOST_FILES_H

@@ -19,7 +19,6 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
-#include "common/files/own_shm.h"
 #include "common/net/message.h"
 #include "common/word_list.h"
 
@@ -204,10 +203,9 @@ bool kept_is_own_semaphore(const Kept__File *f)
 	       word_list_has_prefix_of(starts, f->path);
 }
 
-bool kept_is_shared_memory(const Kept__File *f)
+bool kept_is_state_of_job(const Kept__File *f)
 {
-	return f->uses & KEPT_MAPS && f->uses & KEPT_OVERWRITES &&
-	       path_is_within(f->path, OWN_SHM_USUAL);
+	return f->uses & KEPT_MEMORY || kept_is_own_semaphore(f);
 }
 
 bool kept_may_be_of_others(const Kept__File *f)

@@ -319,15 +319,10 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(f, remark);
 }
 
-static bool is_state_of_job(const Kept__File *f)
-{
-	return kept_is_own_semaphore(f) || kept_is_shared_memory(f);
-}
-
 /* A recovery also sets aside a file that would otherwise cost the job. */
 static bool wants_roll_back(const struct kept_restore *restore, const Kept__File *f)
 {
-	if (restore->rolls_back || is_state_of_job(f))
+	if (restore->rolls_back || kept_is_state_of_job(f))
 		return true;
 	return restore->recovers && f->state == KEPT_REPLACED && f->uses & KEPT_WRITES &&
 	       !is_part_of_database(restore, f);
@@ -430,7 +425,7 @@ static enum kept_action choose_action(const struct kept_restore *restore, Kept__
 			now->st_uid);
 		return KEPT_REFUSE;
 	}
-	if (restore->original_runs && is_state_of_job(f)) {
+	if (restore->original_runs && kept_is_state_of_job(f)) {
 		err_set(remark, 0,
 			"cannot restore its semaphores and shared memory while the original job "
 			"runs; end that first");

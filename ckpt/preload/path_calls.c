@@ -6,16 +6,19 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <link.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "ckpt/criu/leftover_files.h"
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/dump/hide_carried.h"
 #include "ckpt/preload/dump/hide_lent.h"
@@ -215,11 +218,25 @@ REPLACE(symlink, const char *target, const char *path)
 	return replace_symlinkat(target, AT_FDCWD, path);
 }
 
+/*
+ * criu numbers the links of each dump from 1, so those of two jobs would collide in a directory
+ * such as /dev/shm. @path is its buffer of PATH_MAX bytes, from which it then fills the image.
+ */
+static void make_link_unique(char *path)
+{
+	const char *name = basename(path);
+	const size_t len = strlen(path);
+
+	if (!strncmp(name, LEFTOVER_LINK, strlen(LEFTOVER_LINK)) && !strchr(name, '-'))
+		snprintf(path + len, PATH_MAX - len, "-%08x", arc4random());
+}
+
 /* Only root may link a descriptor with AT_EMPTY_PATH. Users do the same through /proc. */
 REPLACE(linkat, int from_dir, const char *from, int dir, const char *path, int flags)
 {
 	if (*from || !(flags & AT_EMPTY_PATH))
 		return CALL(dir, NULL, SYS_linkat, from_dir, from, dir, path, flags);
+	make_link_unique((char *)(uintptr_t)path);
 	return CALL(dir, NULL, SYS_linkat, AT_FDCWD, fd_link(from_dir).s, dir, path,
 		    AT_SYMLINK_FOLLOW);
 }

@@ -100,9 +100,10 @@ shares_ipc() {
 	lab sh -u alice n1 ipcmk -M 4096
 	assert_eq "$(segments mosix-run -h)" 1
 	assert_eq "$(segments mosix-run -h --own-ipc)" 0
+	assert_eq "$(segments mosix-run -h --checkpoint-every 1h)" 0
 	remove_ipc
 }
-try "a bound job shares the System V IPC of its home" shares_ipc
+try "a bound job shares the System V IPC of its home, unless it is to be saved" shares_ipc
 
 start_with_ipc() { # CODE OPTION...
 	new_directory

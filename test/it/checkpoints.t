@@ -52,7 +52,7 @@ changing_memory() {
 	local i rounds=1
 	! campaign || rounds=10
 	new_directory
-	job=$(here mosix-run -d -J "$name" -o out --checkpoint-every 1 --checkpoint-file saved --own-shm --own-ipc ../../payload/storm 2 1000)
+	job=$(here mosix-run -d -J "$name" -o out --checkpoint-every 1 --checkpoint-file saved --own-shm ../../payload/storm 2 1000)
 	for ((i = 0; i < rounds; i++)); do
 		next_checkpoint
 		kill_job

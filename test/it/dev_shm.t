@@ -154,9 +154,55 @@ restored_memory() {
 	kill_job
 	job=$(here mosix-run -d --restore saved)
 	adds_up_to 7
-	assert_eq "$(here xargs -a out)" '0 7'
+	assert_eq "$(here grep -v ^mosix-run: out | xargs)" '0 7'
 }
 try "a restore resets that memory" restored_memory
+
+memory_of_others() {
+	begin
+	at_home 'printf old >block'
+	job=$(here mosix-run -d -o out -n n2 python3 -uc 'import mmap, os, signal
+m = mmap.mmap(os.open("/dev/shm/block", os.O_RDWR), 0); print("ready"); signal.pause()')
+	wait_for 20 here grep -qx ready out
+	wait_for 20 here mosixctl park "$job"
+	wait_for 20 here mosixctl migrate "$job" n2
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	kill_job
+	at_home 'printf new | dd of=block conv=notrunc status=none'
+	job=$(here mosix-run -d --restore saved)
+	kill_job
+	assert_eq "$(at_home 'cat block')" new
+}
+try "but not memory that was there before the job, which can also be parked with it" memory_of_others
+
+# glibc maps a new semaphore under a name that it then deletes, so criu makes a link beside it.
+semaphore() {
+	begin
+	here tee takes.py >/dev/null <<-'PY'
+		import _multiprocessing, mmap, os, signal
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+		lock = _multiprocessing.SemLock(1, 1, 1, "/lock", False)
+		fd = os.open("/dev/shm/block", os.O_RDWR | os.O_CREAT)
+		os.unlink("/dev/shm/block")
+		os.write(fd, b"kept")
+		print("ready", flush=True)
+		signal.sigwait([signal.SIGUSR1])
+		print(lock.acquire(False), os.pread(fd, 9, 0).decode(), flush=True)
+		signal.pause()
+	PY
+	job=$(here mosix-run -d -o out -n n1 python3 takes.py)
+	trap 'here mosixctl kill -KILL "$job" 2>/dev/null || true' EXIT
+	wait_for 20 here grep -qx ready out
+	lab sh -u bob n1 bash -c 'cd /dev/shm; touch link_remap.{1..99} block block.cr.{1..9}.ghost'
+	wait_for 20 here mosixctl migrate "$job" n2
+	wait_for 20 here mosixctl checkpoint "$job" saved
+	adds_up_to 'True kept'
+	kill_job
+	job=$(here mosix-run -d --restore saved)
+	adds_up_to 'True kept'
+	fails here grep False out
+}
+try "a job moves whatever names others have taken there, and a restore resets its semaphore" semaphore
 
 other_commands() {
 	give_input

@@ -206,7 +206,7 @@ no_files() {
 		denied alice $n "${tries[@]}" 'cat /mfs/n3/srv/secret-team' 'ls /proc/1/root/' 'ls /proc/1/fd'
 	done
 	for n in n2 n3; do
-		denied alice $n 'ls /run/mosix | grep -vx control.sock' 'cat /mfs/../run/mosix/mfs/2/etc/shadow' \
+		denied alice $n 'ls /run/mosix | grep -vx -e control.sock -e tmp' 'cat /mfs/../run/mosix/mfs/2/etc/shadow' \
 			'test -e /mfs/n2/proc/self' 'test -e /mfs/n2/run/mosix'
 	done
 }

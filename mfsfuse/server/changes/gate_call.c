@@ -62,6 +62,13 @@ bool gate_call_is_restore(pid_t tid)
 	       owner.st_uid == 0;
 }
 
+bool gate_call_is_helper(pid_t tid)
+{
+	_cleanup_free_ char *name = read_thread_file(tid, "comm");
+
+	return name && !strncmp(name, "mosix-", strlen("mosix-"));
+}
+
 /* The kernel already counts a writer that waits at a gate, and that is quicker to ask. */
 enum gate_access gate_call_access(pid_t tid, int fd)
 {

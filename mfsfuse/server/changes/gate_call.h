@@ -13,6 +13,8 @@ struct gate_call {
 struct gate_call gate_call_read(pid_t tid);
 /* True for criu, which opens and maps the files of a job whose frozen copy still has them open. */
 bool gate_call_is_restore(pid_t tid);
+/* True for a process of MOSIX, and for any that takes such a name. */
+bool gate_call_is_helper(pid_t tid);
 
 enum gate_access { GATE_READS, GATE_WRITES, GATE_UNKNOWN };
 

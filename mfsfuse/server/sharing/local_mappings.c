@@ -74,7 +74,8 @@ enum open_use { OPENS_OTHERWISE, OPENS_TO_VIEW, OPENS_TO_SHARE };
 
 /*
  * A program that truncates the file or appends to it is unlikely to share memory through it. A
- * reader on tmpfs expects to see each store at once.
+ * reader on tmpfs expects to see each store at once, unless it only saves or holds the file for a
+ * job.
  */
 static enum open_use find_use(const struct gate_event *event)
 {
@@ -86,7 +87,7 @@ static enum open_use find_use(const struct gate_event *event)
 	if (c.number != SYS_open && c.number != SYS_openat)
 		return OPENS_OTHERWISE;
 	if (flags == O_RDONLY && fstatfs(event->fd, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
-		return OPENS_TO_VIEW;
+		return gate_call_is_helper(event->tid) ? OPENS_OTHERWISE : OPENS_TO_VIEW;
 	return flags == O_RDWR ? OPENS_TO_SHARE : OPENS_OTHERWISE;
 }
 
