@@ -38,8 +38,8 @@ Only the job's user can restore it. End the original job first; otherwise both j
 A restore brings back the job's processes, its memory, and its position in each open file. It tells you what it does to
 your files. For a detached job, these lines go to its output and to *mosixctl explain*.
 
-A file that the job has made in _/dev/shm_ counts as memory while the job has it mapped. System V objects come back only with
-*--own-ipc* or *--checkpoint-every*.
+It also brings back the job's own _/dev/shm_ and System V objects (*--own-shm* and *--own-ipc* in *mosix-run*(1)). If the job
+has a file of home's _/dev/shm_ open or mapped to write, and that has changed, the restore needs *--roll-back* or *--overwrite*.
 
 A job that was saved at home is restored there, unless you ask for other nodes or for the queue. Use *--node* if
 home lacks the memory.

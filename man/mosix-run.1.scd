@@ -255,14 +255,16 @@ and free memory.
 
 *--own-ipc*
 	Give the job its own System V IPC, so that it can use that on any node, and in checkpoints. No other program can reach
-	its objects. *--checkpoint-every* implies this. So do *--resident* and *--no-tether*, except with *--home*.
+	its objects. A new job has that anyway with *--checkpoint-every*, and without *--home* also with *--resident* or
+	*--no-tether*. A job with *--spread* never has.
 
 *--own-shm*
-	Give the job its own _/dev/shm_, which moves with it. Away from home, that is much faster, as for a data loader.
-	Files that remain at the job's end are copied to home's _/dev/shm_.
+	Give the job its own _/dev/shm_, which moves and is saved with it. Away from home, that is much faster, as for a data
+	loader. Files that remain at the job's end are copied to home's _/dev/shm_. A new job has that anyway with
+	*--checkpoint-every*, and without *--home* also with *--resident*. A job with *--spread* never has.
 
 *--home-shm*
-	Give even a resident job the _/dev/shm_ of its home. It has that anyway if it starts in that directory.
+	Give even such a job the _/dev/shm_ of its home. This is implied if it starts in that directory.
 
 *--renumber-files*
 	Let the job move although its open files get other device or inode numbers. That can cost data; see

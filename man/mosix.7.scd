@@ -68,7 +68,7 @@ Each job runs in its own container.
   those in jobs, and gets EPERM for the others.
 - _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
 - _/dev/shm_ and System V IPC are those of home. A job comes home to use System V IPC; if it cannot, the call fails with
-  ENOSYS. A resident job has its own; see also *--own-shm* and *--own-ipc*.
+  ENOSYS. Some jobs have their own; see *--own-shm* and *--own-ipc* in *mosix-run*(1).
 - _/run_ is the job's own, so the job cannot reach the daemons whose sockets lie there. _/run/lock_ and
   _/run/user/UID_ are those of home.
 - The host name, users and groups are those of home.

@@ -24,7 +24,6 @@
 #include "common/net/message.h"
 
 /* Less than the time for which the worker waits. */
-#define TICK_USEC 10000 /* by which the times of files lag */
 #define FROZEN_MS TEST_NUMBER("store/frozen-ms", 15000)
 #define SEARCHED_CHILDREN 64 /* each child of a family reads their lists */
 #define COARSE_SECONDS 2     /* of file times */
@@ -142,19 +141,12 @@ static void refer_to(Kept__File *f, const Kept__File *old)
 		f->pieces[i] = old->pieces[i] | (old->shelf ? 0 : PIECE_IN_BASE);
 }
 
-/* This includes the second name that criu has given it. */
-static bool is_semaphore(const Kept__File *f)
+/* A semaphore counts even for a parked job, and so does the second name that criu has given it. */
+static bool is_memory(const struct save_files *s, const Kept__File *f)
 {
-	return f->size == sizeof(sem_t) && path_is_within(f->path, OWN_SHM_USUAL);
-}
-
-static bool is_own_memory(const struct save_files *s, const Kept__File *f)
-{
-	const uint64_t start_usec = s->to.store->request->spec->first_start_usec;
-
-	return f->uses & KEPT_MAPS && f->uses & KEPT_OVERWRITES &&
-	       path_is_within(f->path, OWN_SHM_USUAL) && start_usec &&
-	       (uint64_t)f->birth_ns / 1000 + TICK_USEC >= start_usec;
+	return path_is_within(f->path, OWN_SHM_USUAL) &&
+	       (f->size == sizeof(sem_t) ||
+		(f->uses & KEPT_OVERWRITES && !s->to.store->request->parking));
 }
 
 /* Linux lets nobody write to a program that runs, but that of a parked job does not run. */
@@ -183,10 +175,8 @@ static int choose_files(struct save_files *s, int root)
 			leave_out(s, c->file, "it is no file of the job's home");
 			continue;
 		}
-		if (is_own_memory(s, c->file))
-			c->file->uses |= KEPT_MEMORY;
-		if (c->file->size > room && !is_of_mosix(c->file) && !is_semaphore(c->file) &&
-		    !(c->file->uses & KEPT_MEMORY) && !may_be_overwritten(s, c->file)) {
+		if (c->file->size > room && !is_of_mosix(c->file) && !is_memory(s, c->file) &&
+		    !may_be_overwritten(s, c->file)) {
 			leave_out(s, c->file, "too large for --keep-files");
 			continue;
 		}

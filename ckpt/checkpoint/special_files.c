@@ -132,19 +132,17 @@ static int find_other_name(struct reading *g, const char *link, struct stat *ret
 	return 0;
 }
 
-/* Returns flags of enum kept_use. */
-static unsigned int find_writes(const struct saved_job *job, const struct stat *file)
+static bool may_be_written(const struct saved_job *job, const struct stat *file)
 {
 	_cleanup_snapshot_ struct snapshot *s = snapshot_take(job->dump->cgroup);
-	unsigned int uses = 0;
 	struct statx st;
 
 	for (struct holding *h = NULL; snapshot_next(s, HOLDS_DESCRIPTOR | HOLDS_MAPPING, &h);)
 		if ((!h->mapping || h->mapping->shared) && holding_access(h) & W_OK &&
 		    holding_stat(h, &st) && file_dev(&st) == file->st_dev &&
 		    st.stx_ino == file->st_ino)
-			uses |= KEPT_OVERWRITES | (h->mapping ? KEPT_MAPS : 0);
-	return snapshot_error(s) < 0 ? uses | KEPT_OVERWRITES : uses;
+			return true;
+	return snapshot_error(s) < 0;
 }
 
 /* A restore links the two names again. Without the other name it makes a copy, fit for readers. */
@@ -160,7 +158,8 @@ static int add_link(struct reading *g, const char *link)
 	(void)file_user_become_root();
 	if (r < 0)
 		return err_sys(g->e, r, "cannot keep %s", link);
-	uses |= find_writes(g->job, &st);
+	if (may_be_written(g->job, &st))
+		uses |= KEPT_OVERWRITES;
 	if (!saved_job_is_home_path(g->job, link) || (!r && uses & KEPT_WRITES))
 		return err_set(g->e, -ENOTSUP,
 			       CANNOT_HOLD "an open file that was deleted in %.*s but has a name "

@@ -18,7 +18,6 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
-#include "common/files/mount_point.h"
 #include "common/net/message.h"
 #include "common/word_list.h"
 
@@ -201,11 +200,6 @@ bool kept_is_own_semaphore(const Kept__File *f)
 
 	return f->uses & KEPT_OVERWRITES && f->size == sizeof(sem_t) &&
 	       word_list_has_prefix_of(starts, f->path);
-}
-
-bool kept_is_state_of_job(const Kept__File *f)
-{
-	return f->uses & KEPT_MEMORY || kept_is_own_semaphore(f);
 }
 
 bool kept_may_be_of_others(const Kept__File *f)

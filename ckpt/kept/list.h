@@ -43,7 +43,6 @@ enum kept_use {
 	KEPT_OWN = 1 << 14,      /* with KEPT_SCRATCH: it is temporary and private */
 	KEPT_WATCHED = 1 << 15,  /* by inotify; any file of that name will do */
 	KEPT_EXECUTES = 1 << 16, /* with KEPT_RUNS: it is the executable of a process */
-	KEPT_MEMORY = 1 << 17,   /* the job has made it in /dev/shm, and maps it to write */
 };
 
 #define KEPT_WRITES (KEPT_APPENDS | KEPT_OVERWRITES)
@@ -77,8 +76,6 @@ bool kept_has_contents(const Kept__File *f);
 bool kept_is_program(const Kept__File *f);
 /* True for a semaphore to which Python has given a random name. It is a part of the job's state. */
 bool kept_is_own_semaphore(const Kept__File *f);
-/* True for those, and for KEPT_MEMORY. A restore always resets them. */
-bool kept_is_state_of_job(const Kept__File *f);
 /* True if only a name in the job's memory suggests that the job has made it. */
 bool kept_may_be_of_others(const Kept__File *f);
 /* True for two names of one regular file. */

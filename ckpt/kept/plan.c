@@ -16,6 +16,8 @@
 #include "common/fd.h"
 #include "common/files/file_birth.h"
 #include "common/files/identity.h"
+#include "common/files/mount_point.h"
+#include "common/files/own_shm.h"
 #include "common/files/system_trees.h"
 #include "common/pack.h"
 #include "common/rights/file_user.h"
@@ -322,7 +324,7 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 /* A recovery also sets aside a file that would otherwise cost the job. */
 static bool wants_roll_back(const struct kept_restore *restore, const Kept__File *f)
 {
-	if (restore->rolls_back || kept_is_state_of_job(f))
+	if (restore->rolls_back || kept_is_own_semaphore(f))
 		return true;
 	return restore->recovers && f->state == KEPT_REPLACED && f->uses & KEPT_WRITES &&
 	       !is_part_of_database(restore, f);
@@ -346,6 +348,13 @@ static enum kept_action action_for_overwriting(const struct kept_restore *restor
 		err_set(remark, 0,
 			"the database file " CHANGED ", and the job could damage it; use %s",
 			f->path, can_roll_back ? "--roll-back" : "--overwrite to take that risk");
+		return KEPT_REFUSE;
+	}
+	/* Only the user knows whether that is the job's memory, or other programs use it too. */
+	if (!restore->recovers && path_is_within(f->path, OWN_SHM_USUAL)) {
+		err_set(remark, 0,
+			"the shared memory " CHANGED "; use %s--overwrite to go on with it",
+			f->path, can_roll_back ? "--roll-back to reset it, or " : "");
 		return KEPT_REFUSE;
 	}
 	f->has_needs_copy = f->has_lacks_place = true;
@@ -425,10 +434,10 @@ static enum kept_action choose_action(const struct kept_restore *restore, Kept__
 			now->st_uid);
 		return KEPT_REFUSE;
 	}
-	if (restore->original_runs && kept_is_state_of_job(f)) {
+	if (restore->original_runs && kept_is_own_semaphore(f)) {
 		err_set(remark, 0,
-			"cannot restore its semaphores and shared memory while the original job "
-			"runs; end that first");
+			"cannot restore its semaphores while the original job runs; end that "
+			"first");
 		return KEPT_REFUSE;
 	}
 	if (!f->uses || f->state == KEPT_UNREACHABLE ||

@@ -331,9 +331,8 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 	if (w->beside && f->action == KEPT_ROLL_BACK)
 		kept_list_tell(p->restore->list, !p->restore->rolls_back,
 			       "%.300s is rolled back%s; its later contents are in %s", f->path,
-			       p->restore->rolls_back || f->uses & KEPT_MEMORY
-				       ? ""
-				       : ", because its replacement " KEPT_MISMATCH,
+			       p->restore->rolls_back ? ""
+						      : ", because its replacement " KEPT_MISMATCH,
 			       beside_name(w).s);
 	return 0;
 }
@@ -395,7 +394,7 @@ static void tell_of_put_back(const struct put_back *p)
 	for (const struct work *w = p->work; w < p->work + p->count; w++) {
 		const Kept__File *f = w->file, *dir = kept_list_parent(list, f);
 
-		if (f->action == KEPT_PUT_BACK && !kept_is_state_of_job(f) &&
+		if (f->action == KEPT_PUT_BACK && !kept_is_own_semaphore(f) &&
 		    !(dir && dir->action == KEPT_PUT_BACK))
 			name_list_add(kept_may_be_of_others(f) ? &doubtful : &certain, f->path);
 	}

@@ -52,7 +52,7 @@ changing_memory() {
 	local i rounds=1
 	! campaign || rounds=10
 	new_directory
-	job=$(here mosix-run -d -J "$name" -o out --checkpoint-every 1 --checkpoint-file saved --own-shm ../../payload/storm 2 1000)
+	job=$(here mosix-run -d -J "$name" -o out --checkpoint-every 1 --checkpoint-file saved ../../payload/storm 2 1000)
 	for ((i = 0; i < rounds; i++)); do
 		next_checkpoint
 		kill_job
@@ -67,7 +67,7 @@ try "memory that changes in every way is restored correctly" changing_memory
 
 shared_memory() {
 	new_directory
-	job=$(here mosix-run -d -J "$name" -o out --checkpoint-every 1 --checkpoint-file saved --own-shm ../../payload/mappings.py shm 24)
+	job=$(here mosix-run -d -J "$name" -o out --checkpoint-every 1 --checkpoint-file saved ../../payload/mappings.py shm 24)
 	wait_for 30 job_more_lines "$name" 0
 	next_checkpoint
 	here mosixctl kill -USR1 "$job"

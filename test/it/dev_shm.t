@@ -95,11 +95,12 @@ chosen() { # NODE
 	assert_eq "$(finds mosix-run -n "$1" --own-shm)" none
 	assert_eq "$(finds mosix-run -q -r "$1")" 7
 	assert_eq "$(finds mosix-run -n "$1" --resident)" none
+	assert_eq "$(finds mosix-run -n "$1" --checkpoint-every 1h)" none
 	assert_eq "$(finds mosix-run -n "$1" --resident --home-shm)" 7
 	assert_eq "$(finds env -C /dev/shm mosix-run -n "$1" --resident)" 7
 }
 for node in n2 $(in_campaign n1); do
-	try "on $node a job has home's /dev/shm, unless it is resident or wants its own" chosen "$node"
+	try "on $node a job has home's /dev/shm, unless it is resident, has a series or wants its own" chosen "$node"
 done
 
 # counts OPTION...: starts a job that adds the first byte of a block of shared memory to the second, for each SIGUSR1
@@ -148,32 +149,23 @@ try "and a job that only reads sees those of a program at home" viewed_away
 restored_memory() {
 	counts -n n2 --keep-files 0
 	wait_for 20 here mosixctl checkpoint "$job" saved
-	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" 'while the original job runs'
 	adds_up_to 7
 	adds_up_to 14
 	kill_job
-	job=$(here mosix-run -d --restore saved)
+	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" 'shared memory /dev/shm/block has changed.*--roll-back'
+	job=$(here mosix-run -d --restore saved --roll-back)
 	adds_up_to 7
 	assert_eq "$(here grep -v ^mosix-run: out | xargs)" '0 7'
 }
-try "a restore resets that memory" restored_memory
+try "a restore refuses that memory if it has changed, or resets it" restored_memory
 
-memory_of_others() {
-	begin
-	at_home 'printf old >block'
-	job=$(here mosix-run -d -o out -n n2 python3 -uc 'import mmap, os, signal
-m = mmap.mmap(os.open("/dev/shm/block", os.O_RDWR), 0); print("ready"); signal.pause()')
-	wait_for 20 here grep -qx ready out
+parked() {
+	counts -n n2
 	wait_for 20 here mosixctl park "$job"
 	wait_for 20 here mosixctl migrate "$job" n2
-	wait_for 20 here mosixctl checkpoint "$job" saved
-	kill_job
-	at_home 'printf new | dd of=block conv=notrunc status=none'
-	job=$(here mosix-run -d --restore saved)
-	kill_job
-	assert_eq "$(at_home 'cat block')" new
+	adds_up_to 7
 }
-try "but not memory that was there before the job, which can also be parked with it" memory_of_others
+try "a job is parked with it" parked
 
 # glibc maps a new semaphore under a name that it then deletes, so criu makes a link beside it.
 semaphore() {
@@ -198,11 +190,12 @@ semaphore() {
 	wait_for 20 here mosixctl checkpoint "$job" saved
 	adds_up_to 'True kept'
 	kill_job
-	job=$(here mosix-run -d --restore saved)
+	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" 'shared memory .* has changed'
+	job=$(here mosix-run -d --restore saved --roll-back)
 	adds_up_to 'True kept'
 	fails here grep False out
 }
-try "a job moves whatever names others have taken there, and a restore resets its semaphore" semaphore
+try "a job moves whatever names others have taken there, and its semaphore is rolled back" semaphore
 
 other_commands() {
 	give_input

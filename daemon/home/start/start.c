@@ -170,17 +170,17 @@ static int bind_to_private_mounts(const struct mosixd *d, Mosix__JobSpec *s, str
 }
 
 /*
- * MPI needs the memory of a resident job's own node. A checkpoint cannot hold home's IPC, and
- * without a tether nothing fetches a job for it.
+ * MPI needs the memory of a resident job's own node, and only a job's own memory is restored
+ * exactly. Without a tether, nothing fetches a job for home's IPC.
  */
 static void choose_sharing(const Mosix__JobStart *m)
 {
 	Mosix__JobSpec *s = m->spec;
-	const bool is_of_home = job_spec_never_moves(s) || !s->resident;
+	const bool is_bound = job_spec_never_moves(s);
+	const bool shares = !s->checkpoint_every && (is_bound || !s->resident);
 
-	s->has_home_shm = s->home_shm = s->home_shm || (m->prefers_home_shm && is_of_home);
-	s->has_home_ipc = s->home_ipc = !m->own_ipc && !s->checkpoint_every && is_of_home &&
-					(s->tethered || job_spec_never_moves(s));
+	s->has_home_shm = s->home_shm = s->home_shm || (shares && m->prefers_home_shm);
+	s->has_home_ipc = s->home_ipc = shares && !m->own_ipc && (is_bound || s->tethered);
 }
 
 int job_check_request(struct client *c, Mosix__JobStart *m, int bundle, struct err *e)

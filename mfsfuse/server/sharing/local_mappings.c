@@ -5,12 +5,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/vfs.h>
-#include <linux/magic.h>
+#include <unistd.h>
 
+#include "common/files/own_shm.h"
 #include "common/log.h"
 #include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/gate.h"
@@ -70,23 +71,31 @@ static struct gate gate = {
 	.fan = -1,
 };
 
+static bool is_shared_memory(int fd)
+{
+	char link[48], start[sizeof(OWN_SHM_USUAL "/")] = "";
+
+	snprintf(link, sizeof(link), "../%d/fd/%d", (int)gettid(), fd);
+	return readlinkat(server.proc, link, start, sizeof(start) - 1) > 0 &&
+	       !strcmp(start, OWN_SHM_USUAL "/");
+}
+
 enum open_use { OPENS_OTHERWISE, OPENS_TO_VIEW, OPENS_TO_SHARE };
 
 /*
  * A program that truncates the file or appends to it is unlikely to share memory through it. A
- * reader on tmpfs expects to see each store at once, unless it only saves or holds the file for a
- * job.
+ * reader in /dev/shm expects to see each store at once, unless it only saves or holds the file for
+ * a job.
  */
 static enum open_use find_use(const struct gate_event *event)
 {
 	const struct gate_call c = gate_call_read(event->tid);
 	const unsigned long flags =
 		c.args[c.number == SYS_open ? 1 : 2] & (O_ACCMODE | O_TRUNC | O_APPEND);
-	struct statfs fs;
 
 	if (c.number != SYS_open && c.number != SYS_openat)
 		return OPENS_OTHERWISE;
-	if (flags == O_RDONLY && fstatfs(event->fd, &fs) == 0 && fs.f_type == TMPFS_MAGIC)
+	if (flags == O_RDONLY && is_shared_memory(event->fd))
 		return gate_call_is_helper(event->tid) ? OPENS_OTHERWISE : OPENS_TO_VIEW;
 	return flags == O_RDWR ? OPENS_TO_SHARE : OPENS_OTHERWISE;
 }
