@@ -4,6 +4,7 @@
 
 #include <sys/msg.h>
 #include <sys/sem.h>
+#include <sys/shm.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -43,6 +44,17 @@ static bool has_used_queue(uid_t uid, time_t since)
 		    (q.msg_stime >= since || q.msg_rtime >= since))
 			return true;
 	return false;
+}
+
+bool home_ipc_has_any(void)
+{
+	union {
+		struct shmid_ds argument;
+		struct shm_info all;
+	} segments = {};
+
+	(void)shmctl(0, SHM_INFO, &segments.argument);
+	return segments.all.used_ids || has_used_semaphore(0, 0) || has_used_queue(0, 0);
 }
 
 bool home_ipc_is_busy(uid_t uid)

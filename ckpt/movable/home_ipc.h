@@ -5,6 +5,8 @@
 
 #include <sys/types.h>
 
+/* True if the namespace has any object. */
+bool home_ipc_has_any(void);
 /* True if anybody has just used a semaphore or queue that @uid may change. */
 bool home_ipc_is_busy(uid_t uid);
 /*

@@ -63,6 +63,8 @@ static const struct {
 		"{process} may hold a System V semaphore with SEM_UNDO; a move would free it" OWN_IPC_ADVICE},
 	[RESOURCE_HOME_SEGMENT] = {FOR(REFUSES | DELAYS_FROZEN, REFUSES, REFUSES, 0),
 		"{process} has attached System V shared memory of its home" OWN_IPC_ADVICE},
+	[RESOURCE_NODE_IPC] = {ALWAYS(REFUSES | DELAYS_FROZEN),
+		"It has System V objects on its node, which would be lost: start it with --own-ipc."},
 	[RESOURCE_HOSTED_DEPUTY] = {FOR(REFUSES | DELAYS_FROZEN, 0, 0, 0),
 		"Some of its processes have left it, and their deputies must stay at home."},
 	[RESOURCE_LARGE_IMAGE] = {FOR(0, 0, VETOES, 0), "{detail}"},

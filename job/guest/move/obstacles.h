@@ -49,7 +49,7 @@ struct obstacles {
 	struct listening listening; /* of a job without its own network; no obstacle by itself */
 	struct err stays_away;      /* why a running job cannot come home, or empty */
 	struct err harm;            /* why balancing must leave it where it is, or empty */
-	bool has_updated_file;      /* this and the next three as in struct movable */
+	bool has_updated_file;      /* this and the next two as in struct movable */
 	bool has_job_control, shares_with_family;
 	struct err pipe; /* the name of one at which it expects others at home, or empty */
 	struct park_signals signals; /* of a frozen job that is being parked */
