@@ -336,8 +336,11 @@ static void add_request(struct relayed_files *r, const struct relayed_request *f
 	q->id = from->id;
 	q->tid = from->tid;
 	q->stream = from->stream;
-	if (job_copy_is_running(r->mount.copy) && carried_has_output(r->carried)) {
-		carried_flush(r->carried);
+	if (carried_has_output(r->carried)) {
+		if (job_copy_is_running(r->mount.copy))
+			carried_flush(r->carried);
+		else /* the freeze waits for this request */
+			carried_serve(r->carried, FLOW_SETTLE);
 		q->lane_mark = lane_mark(streams_lane(r->streams));
 	}
 	if (data)

@@ -269,3 +269,29 @@ waiter_ends() {
 	SH
 }
 try "a worker that is terminated while it waits for a lock does not take it" waiter_ends
+
+# The guest waits just before the freeze, while the child writes to its connection and then to its relayed file.
+written_in_freeze() {
+	needs_fail_points
+	trap 'lab sh n2 rm -rf /run/mosix-fail; lab sh n1 rm -f /tmp/may-write' EXIT
+	test_number source/freezing pause n2
+	gives True <<-'SH' &
+		play <<-'PY'
+		server = socket.socket(socket.AF_UNIX); server.bind("server"); server.listen()
+		log = open("log", "w")
+		child = subprocess.Popen(["far", """s = socket.socket(socket.AF_UNIX); s.connect("server"); mark("connected")
+		await_file("/tmp/may-write"); s.send(b"x"); os.write(1, b"x"); await_file("end")"""], stdout=log)
+		peer = server.accept()[0]; await_file("connected")
+		move = subprocess.Popen(f"mosixctl migrate {child.pid} n1 >/dev/null", shell=True)
+		while not os.fstat(log.fileno()).st_size: pass
+		print(bool(select.select([peer], [], [], 0)[0])); move.wait(); mark("end"); child.wait()
+		PY
+	SH
+	wait_for 30 lab sh n2 test -e /run/mosix-fail/source.freezing.reached
+	lab sh n1 touch /tmp/may-write
+	# shellcheck disable=SC2016
+	wait_for 30 lab sh n2 sh -c 'grep -q "^1 0x1 " /proc/$(pgrep -x far)/syscall'
+	lab sh n2 rm -r /run/mosix-fail
+	wait $!
+}
+try "a write to a shared file follows one to a connection, also as a move begins" written_in_freeze

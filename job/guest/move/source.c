@@ -852,6 +852,7 @@ static void freeze_job(struct guest *g, const struct guest_event *ev)
 	const int timeout_ms = may_wait ? QUICK_FREEZE_MS : FREEZE_MS;
 	int r;
 
+	FAIL_POINT("source/freezing");
 	source.frozen_at_usec = clock_usec();
 	streams_stop(g->streams);
 	r = calls_begin_freeze(g->copy.cgroup, &source.waits, must_serve ? 0 : timeout_ms);
