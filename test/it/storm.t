@@ -19,7 +19,7 @@ try_or_end "the programs are built" payload_install
 survives() { # THREADS MOVES [shared|steady]
 	local name=storm$1${3:-} id i
 	job_dir "$name"
-	job_start "$name" -n n1 -- "$job_base/payload/storm $1 1800 ${3:-}"
+	job_start "$name" -n n1 --own-ipc --own-shm -- "$job_base/payload/storm $1 1800 ${3:-}"
 	wait_for 20 job_more_lines "$name" 0
 	id=$(job_id "$name")
 	for ((i = 1; i <= $2; i++)); do lab sh n1 mosixctl migrate -q "$id" n$((i % 3 + 1)) || break; done

@@ -248,7 +248,7 @@ static const struct sample {
 	{make_partial_lock, {R, 0, R | V, R | V}, "has locked a part of /tmp/"},
 	{make_unread_event, {D, D, D, D}, "it has unread inotify events"},
 	{make_name_watch, {R | F, 0, 0, R | F}, "watches files with inotify"},
-	{make_segment, {R | F, R, R, V}, "has attached System V shared memory of its home"},
+	{make_segment, {R | F | B, R, R, V}, "has attached System V shared memory of its home"},
 	{make_thread_file,
 	 {R, R, R, R | V},
 	 "/stat open (descriptor 0): files of threads cannot move"},
