@@ -11,9 +11,8 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "ckpt/preload/briefing_file.h"
 #include "ckpt/process/job_tree.h"
-
-#define LEFTOVER_LINK "link_remap." /* prefix of the links that a dump creates */
 
 /* Removes the files in @list, which holds NUL-terminated paths in the job. */
 void leftover_remove(const char *list, size_t len, const struct job_tree *tree);

@@ -20,6 +20,7 @@
  * because an upgrade can replace the libraries under a running worker.
  */
 #define BRIEFING_ENV "MOSIX_BRIEFING_2"
+#define LEFTOVER_LINK "link_remap." /* begins the name of a link that a dump creates */
 /* The descriptor with which tar gets the directory to pack or to fill. */
 #define BRIEFING_TAR_DIRECTORY 3
 /* The file is sparse, so these limits cost no memory. */

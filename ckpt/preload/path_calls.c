@@ -18,7 +18,6 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "ckpt/criu/leftover_files.h"
 #include "ckpt/preload/briefed.h"
 #include "ckpt/preload/dump/hide_carried.h"
 #include "ckpt/preload/dump/hide_lent.h"

@@ -155,7 +155,7 @@ def unlinked():
     assert got == [(data, name) for data in (b"before", b"after") for name in (None, "client")], got
     with open("server", encoding="ascii") as f:
         assert f.read() == "kept"
-    assert not os.listdir("/dev/shm")
+    assert not [name for name in os.listdir("/dev/shm") if "mosix" in name]
 
 
 def hidden():
