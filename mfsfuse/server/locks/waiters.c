@@ -11,6 +11,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/number.h"
 #include "common/system/proc_files.h"
 
 #define LOCKS_MAX (16u << 20) /* bytes */
@@ -24,15 +25,15 @@ struct waiters {
 /* Takes "7: -> POSIX ADVISORY WRITE 359 00:13:11691 0 EOF". On btrfs, stat() has other devices. */
 static bool add_waiter(struct waiters *w, const char *line)
 {
-	unsigned long inode;
-	char end[4];
-	pid_t pid;
+	char pid[16], inode[24], end[4];
 
-	if (sscanf(line, "%*u: -> %*s %*s %*s %d %*x:%*x:%lu %*s %3s", &pid, &inode, end) != 3 ||
-	    inode != w->file.st_ino)
+	if (sscanf(line, "%*s -> %*s %*s %*s %15s %*[^:]:%*[^:]:%23s %*s %3s", pid, inode, end) !=
+		    3 ||
+	    number_after(inode, "", 10) != w->file.st_ino)
 		return true;
 	return !strcmp(end, "EOF") &&
-	       (!strstr(line, " POSIX ") || ARRAY_APPEND(w->pids, w->size, w->count, pid) >= 0);
+	       (!strstr(line, " POSIX ") ||
+		ARRAY_APPEND(w->pids, w->size, w->count, (pid_t)number_after(pid, "", 10)) >= 0);
 }
 
 static int find_other_user(void *waiters, const struct proc_file *file)
