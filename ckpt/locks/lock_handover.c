@@ -29,14 +29,7 @@
 
 #define LOCKS_IMAGE "filelocks.img"
 #define SERVER_MS 10000
-/* As the kind of an offer: criu takes these locks itself, the second up to MFS_LOCK_LAST. */
-#define BORROWED 0
-#define BORROWED_SHORT 0x100
-
-static bool is_borrowed(const Worker__LockOffer *o)
-{
-	return o->kind == BORROWED || o->kind == BORROWED_SHORT;
-}
+#define BORROWED 0 /* as the kind of an offer: criu takes these locks itself */
 
 /* Sends @rq and @fd, if that is not -1, to this node's mosix-mfsd. Connects at the first call. */
 static int ask_server(int *connection, const struct mfs_locks_request *rq, int fd,
@@ -67,7 +60,8 @@ static int explain_refusal(const char *name, pid_t inner, const char *verb, int 
 	const char *why = strerror(-r);
 
 	if (r == -EBUSY)
-		why = "the file is mapped or also open elsewhere";
+		why = "the file is mapped or also open elsewhere, perhaps in a program that waits "
+		      "for the lock";
 	else if (r == -EMEDIUMTYPE)
 		why = "the file is also open elsewhere, and the server has opened it in another "
 		      "way";
@@ -408,30 +402,25 @@ static bool ask_for_description(struct lock_loans *l, size_t index, const struct
 int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, struct lock_loans *loans,
 			 struct err *e)
 {
-	for (size_t i = 0; i < extra->n_lock_offers; i++) {
-		struct mfs_locks_request rq = {
-			.kind = MFS_LOCKS_BORROW, .guest = guest, .uid = uid};
-		Worker__LockOffer *o = extra->lock_offers[i];
-		struct mfs_ticket unused;
-		int r;
+	struct mfs_locks_request rq = {.kind = MFS_LOCKS_BORROW, .guest = guest, .uid = uid};
+	struct mfs_ticket unused;
 
-		if (!o->has_ticket) {
-			if (o->same_as < i && is_borrowed(extra->lock_offers[o->same_as]))
-				o->kind = extra->lock_offers[o->same_as]->kind;
+	for (size_t i = 0; i < extra->n_lock_offers; i++) {
+		Worker__LockOffer *o = extra->lock_offers[i];
+		int r = 0;
+
+		if (o->has_ticket) {
+			r = parse_offer(o, &rq.locks);
+			if (r == 0)
+				r = ask_server(&loans->connection, &rq, -1, &unused);
+		} else if (o->same_as >= i || extra->lock_offers[o->same_as]->kind != BORROWED) {
 			continue;
-		}
-		r = parse_offer(o, &rq.locks);
-		if (r == 0)
-			r = ask_server(&loans->connection, &rq, -1, &unused);
-		if (r == -EBUSY && o->kind == LOCK_KIND_POSIX) {
-			rq.kind = MFS_LOCKS_BORROW_SHORT;
-			r = ask_server(&loans->connection, &rq, -1, &unused);
 		}
 		if ((r == -EBUSY || r == -EPERM || r == -EOPNOTSUPP) && can_adopt(extra, o) &&
 		    ask_for_description(loans, i, &rq.locks))
 			continue;
 		if (r == 0)
-			o->kind = rq.kind == MFS_LOCKS_BORROW ? BORROWED : BORROWED_SHORT;
+			o->kind = BORROWED;
 		else if (r != -ENOLCK)
 			return explain_refusal(o->name, o->pid, "come", r, e);
 	}
@@ -455,14 +444,7 @@ static int edit_lock(ProtobufCMessage *m, void *arg)
 	for (size_t i = 0; i < extra->n_lock_offers; i++) {
 		const Worker__LockOffer *o = extra->lock_offers[i];
 
-		if (o->pid != lock->pid || o->fd != lock->fd)
-			continue;
-		if (o->kind == BORROWED_SHORT && lock->flag == LOCK_KIND_POSIX && !lock->len &&
-		    lock->start >= 0) {
-			lock->len = MFS_LOCK_LAST - lock->start;
-			return 1;
-		}
-		if (o->kind != lock->flag)
+		if (o->pid != lock->pid || o->fd != lock->fd || o->kind != lock->flag)
 			continue;
 		if (o->kind == LOCK_KIND_FLOCK || !o->has_ticket ||
 		    find_description(a->loans, extra, i) >= 0)
@@ -550,7 +532,8 @@ static int join_offer(const struct arrival *a, pid_t pid, size_t index)
 	struct mfs_join j;
 	int r;
 
-	if (!o->has_ticket || is_borrowed(o) || find_description(a->loans, a->extra, index) >= 0)
+	if (!o->has_ticket || o->kind == BORROWED ||
+	    find_description(a->loans, a->extra, index) >= 0)
 		return 0;
 	copy = tasks_copy_fd(pid, o->fd);
 	r = copy < 0 ? copy : parse_offer(o, &j);

@@ -96,18 +96,11 @@ struct mfs_locks_request {
 		MFS_LOCKS_BIND,
 		/* The reply carries the description that the ticket names. Errors: ENOLCK. */
 		MFS_LOCKS_SHARE,
-		/*
-		 * Like MFS_LOCKS_BORROW, but without the byte MFS_LOCK_LAST. Programs may have the
-		 * file open, if they all wait for a lock that includes that byte.
-		 */
-		MFS_LOCKS_BORROW_SHORT,
 	} kind;
 	int32_t guest;
 	uint32_t uid; /* of the job */
 	struct mfs_join locks;
 };
-
-#define MFS_LOCK_LAST INT64_MAX /* the last offset that a lock can cover */
 
 struct mfs_locks_reply {
 	int32_t error;

@@ -180,15 +180,6 @@ try "its unlocking lets the rival in" unlocks
 try "so does closing the files after another move home" comes_and_closes
 places='home away'
 
-job=queued rival=waiter kinds=posix
-try_or_end "rivals at home and away only wait for a POSIX lock" begin n2
-try "the job keeps it when its move home fails" aborted n1 destination.restored error
-try "it keeps it when home's worker is killed" aborted n1 ckpt.restored kill
-try "it takes it home past them" moved n1
-try "its unlocking lets them in" unlocks
-try "so does closing the file after another move home" comes_and_closes
-kinds='flock ofd posix'
-
 # The server has freed the locks for the new copy, which does not exist yet.
 lent() {
 	needs_fail_points

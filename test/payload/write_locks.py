@@ -5,7 +5,6 @@
 # write_locks.py rival NAME KIND...: tries to get these locks, both waiting and polling. Creates the
 #   file "got.NAME.KIND" when it has had one, and exits when it has had all.
 # write_locks.py visitor NAME KIND...: the same, but it only polls, and opens the file for each try.
-# write_locks.py waiter NAME posix: the same, but it only waits, for a POSIX lock on the whole file.
 # write_locks.py once KIND: tries once, and exits with 3 if the lock is taken.
 # write_locks.py child: opens the file, and a child holds a POSIX write lock on it until "stop".
 # write_locks.py share: holds a POSIX write lock and a read lock until "stop"; a child holds another
@@ -180,11 +179,6 @@ elif sys.argv[1] == "share":
     share()
 elif sys.argv[1] == "receive":
     receive()
-elif sys.argv[1] == "waiter":
-    with open("posix", "r+") as awaited:
-        print("ready", flush=True)
-        fcntl.lockf(awaited, fcntl.LOCK_EX)
-    open(f"got.{sys.argv[2]}.posix", "w").close()
 elif sys.argv[1] == "visitor":
     for each in sys.argv[3:]:
         threading.Thread(target=visitor, args=(sys.argv[2], each)).start()

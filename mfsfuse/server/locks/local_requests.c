@@ -53,7 +53,7 @@ static enum client_state serve_request(int connection, struct item *ret)
 		return share_offer(connection, &rq.locks.ticket);
 	if (rq.kind == MFS_LOCKS_OFFER && ret->offered >= 0)
 		rp.error = -lock_offer_make(ret->offered, NULL, &rp.ticket);
-	else if (rq.kind == MFS_LOCKS_BORROW || rq.kind == MFS_LOCKS_BORROW_SHORT)
+	else if (rq.kind == MFS_LOCKS_BORROW)
 		rp.error = -lock_transfer_begin_in(&rq, &ret->transfer);
 	else if (rq.kind == MFS_LOCKS_PLEDGE && ret->offered >= 0)
 		rp.error = -lock_transfer_begin_out(&rq, ret->offered, &rp.ticket, &ret->transfer);

@@ -33,7 +33,6 @@
 #include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/locks/own_opens.h"
 #include "mfsfuse/server/locks/owners.h"
-#include "mfsfuse/server/locks/waiters.h"
 
 #define TRIES 40 /* to find a moment when nobody else has the file open */
 #define PAUSE_USEC 5000
@@ -47,7 +46,6 @@ struct lock_transfer {
 	dev_t device;
 	ino_t inode;
 	pid_t guest;
-	bool keeps_last_byte;
 	struct mfs_join locks;
 };
 
@@ -179,23 +177,13 @@ static void open_gate(struct lock_transfer *t)
 
 /* ------------------------------------------------------------------ the locks */
 
-/* A lock that has come home in this way before lacks that byte. */
-static bool guard_last_byte(const struct lock_transfer *t)
-{
-	const struct flock last = {.l_type = F_WRLCK, .l_start = MFS_LOCK_LAST, .l_len = 1};
-
-	return has_write_lock_in(&t->locks, MFS_LOCK_LAST - 1, 1) && waiters_all_want_end(t->fd) &&
-	       fcntl(t->fd, F_OFD_SETLK, &last) == 0;
-}
-
 static bool is_alone(const struct lock_transfer *t)
 {
 	struct mfs_fh node;
 
 	if (t->holder >= 0)
 		return lease_is_alone_shared(t->fd);
-	return lock_offer_find_node(&t->locks.ticket, &node) &&
-	       (own_opens_are_all(t->fd, &node) || (t->keeps_last_byte && guard_last_byte(t)));
+	return lock_offer_find_node(&t->locks.ticket, &node) && own_opens_are_all(t->fd, &node);
 }
 
 static int close_gate_if_alone(struct lock_transfer *t)
@@ -214,13 +202,12 @@ static int close_gate_if_alone(struct lock_transfer *t)
 	return r;
 }
 
-/* Frees the first @len bytes, or all if that is 0. */
-static void release_locks(const struct lock_transfer *t, off_t len)
+static void release_locks(const struct lock_transfer *t)
 {
 	if (t->locks.flock)
 		(void)flock(t->fd, LOCK_UN);
 	else
-		(void)fcntl(t->fd, F_OFD_SETLK, &(struct flock){.l_type = F_UNLCK, .l_len = len});
+		(void)fcntl(t->fd, F_OFD_SETLK, &(struct flock){.l_type = F_UNLCK});
 }
 
 /* Returns 0 or a negative errno: -EAGAIN while somebody else holds one of the locks. */
@@ -290,7 +277,7 @@ static int find_moment(struct lock_transfer *t, uid_t uid)
 	t->device = st.st_dev;
 	t->inode = st.st_ino;
 	r = close_gate_if_alone(t);
-	for (int i = 1; r == -EBUSY && !t->keeps_last_byte && i < TRIES; i++) {
+	for (int i = 1; r == -EBUSY && i < TRIES; i++) {
 		usleep(PAUSE_USEC);
 		r = close_gate_if_alone(t);
 	}
@@ -304,14 +291,13 @@ int lock_transfer_begin_in(const struct mfs_locks_request *rq, struct lock_trans
 
 	if (r < 0)
 		return r;
-	t->keeps_last_byte = rq->kind == MFS_LOCKS_BORROW_SHORT;
 	t->fd = lock_offer_copy(&rq->locks.ticket);
 	r = find_moment(t, rq->uid);
 	if (r < 0) {
 		transfer_free(t);
 		return r;
 	}
-	release_locks(t, t->keeps_last_byte ? MFS_LOCK_LAST : 0);
+	release_locks(t);
 	FAIL_POINT("mfs/lent");
 	*ret = t;
 	return 0;
@@ -389,8 +375,6 @@ void lock_transfer_end(struct lock_transfer *t, bool keeps)
 {
 	if (t->holder >= 0) {
 		end_outgoing(t, keeps);
-	} else if (keeps && t->keeps_last_byte) {
-		release_locks(t, 0);
 	} else {
 		while (!keeps && take_locks(t->fd, &t->locks) == -EAGAIN && is_still_offered(t))
 			usleep(PAUSE_USEC);

@@ -2,8 +2,8 @@
 /*
  * Transfers a job's write locks to its new copy on this node, which takes them in the kernel like
  * any local program (doc/files.md). The server has to release them for that. It does so only while
- * no program of this node has the file open, or while it can keep those waiting (waiters.h). Until
- * the transfer ends, it keeps others from opening the file, and its clients from locking it.
+ * no program of this node has the file open. Until the transfer ends, it keeps those from opening
+ * the file, and its clients from locking it.
  *
  * An outgoing transfer is the reverse, for POSIX locks that leave this node. The server offers a
  * description without locks, reserves these for the old copy, and takes them when that copy has
