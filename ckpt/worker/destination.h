@@ -58,7 +58,6 @@ struct destination {
 	bool restore_requested; /* criu was asked to restore the job */
 	bool has_warned_of_numbers;
 	pid_t init;
-	int64_t begun_ms; /* clock_ms() when STATE arrived, just after the source froze the job */
 	pid_t cgroup_helper; /* child that moves criu out of the job's cgroup, or 0 */
 	struct err err;
 };

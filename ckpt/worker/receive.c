@@ -106,7 +106,6 @@ static int pass_state_on(struct destination *d)
 	const uint8_t *state = xfer_receiver_blob(d->receiver, XFER_STATE, &len);
 
 	job_clocks_note(&d->clocks, CLOCKS_AT_STATE);
-	d->begun_ms = clock_ms();
 	return worker_tell_state(d->w, state, len);
 }
 
