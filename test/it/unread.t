@@ -31,6 +31,7 @@ try "they do so in a job with its own network" moves ended_net "connections 127.
 try "unix datagrams keep their senders, also empty ones" moves senders senders
 try "they do so in a job with its own network" moves senders_net senders --net
 try "clients stay connected to a datagram socket whose name was removed" moves unlinked unlinked
+try "such a move leaves nothing in the /dev/shm of the job" moves unlinked_own "unlinked own" --own-shm
 
 warnings() {
 	assert_match "$(<"$test_tmp/ended.moves")" 'connection that has ended now reports loopback addresses'

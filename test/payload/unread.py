@@ -139,7 +139,7 @@ def senders():
     assert not select.select(servers + clients[1:], [], [], 0)[0]
 
 
-def unlinked():
+def unlinked(shm="home"):
     """Keeps clients connected to a socket whose name now belongs to a file."""
     server, clients = datagram_socket("server"), [datagram_socket(), datagram_socket("client")]
     for client in clients:
@@ -155,7 +155,11 @@ def unlinked():
     assert got == [(data, name) for data in (b"before", b"after") for name in (None, "client")], got
     with open("server", encoding="ascii") as f:
         assert f.read() == "kept"
-    assert not [name for name in os.listdir("/dev/shm") if "mosix" in name]
+    names = os.listdir("/dev/shm")
+    if shm == "own":
+        assert not names, names
+    else:  # Other programs use home's /dev/shm too.
+        assert not [name for name in names if "mosix" in name], names
 
 
 def hidden():
