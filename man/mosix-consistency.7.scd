@@ -123,8 +123,9 @@ file, it writes back whole pages. On a network file system, it may overwrite the
 the file later.
 
 Without locks, only the processes of one node can share a file's pages. So a job comes home to map a file
-that another node writes too. If it cannot come, *mmap*(2) fails, and *mosix-run* says why. A job also comes when a
-program at home maps its file to write, or opens it in _/dev/shm_. MAPPINGS in *mosix-mfs*(8) covers other programs.
+that another node writes too. If it cannot come, a writable *mmap*(2) fails, and *mosix-run* says why. A job also
+comes when a program at home maps its file to write, or opens it in _/dev/shm_. MAPPINGS in *mosix-mfs*(8) covers other
+programs.
 
 A mapping shows what other nodes write with *write*(2) only later, or after *fstat*(2) or a lock. Until then,
 storing the value that the mapping already shows has no effect. A job that only reads the mapping comes home for such a
