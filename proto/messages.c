@@ -104,7 +104,7 @@ static const struct message_info table[] = {
 	ROW(LEASE_REQUEST,       D(lease),               SMALL,       0,          PEER | FROM_GUEST),
 	ROW(LEASE_GRANT,         D(lease),               SMALL,       0,          PEER | TO_GUEST),
 
-	ROW(NAME_REQUEST,        D(name_lookup),         2 * KIB,     0,          PEER | FROM_GUEST),
+	ROW(NAME_REQUEST,        D(name_lookup),         LARGE,       0,          PEER | FROM_GUEST),
 	ROW(NAME_REPLY,          D(name_lookup),         LARGE,       0,          PEER | TO_GUEST),
 
 	ROW(PULL_REQUEST,        D(pull),                2 * KIB,     0,          PEER | FROM_GUEST),

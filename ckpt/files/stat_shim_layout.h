@@ -42,6 +42,7 @@
 #define KEPT_ATIME_SECONDS (-0x4d534b50)
 #define KEY_OF_KEPT 0x40000000
 #define KEY_OF_RELAYED 0x20000000 /* in the nanoseconds of a relayed file */
+#define KEY_OF_DEVICE 0x10000000  /* those of job/container/device_stand_ins.h */
 
 #define FAR_DEVICE 0x80000000 /* as in file_kernel_dev(): no real major number has this bit */
 

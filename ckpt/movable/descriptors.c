@@ -19,6 +19,7 @@
 #include "ckpt/process/far_semaphore.h"
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/tasks.h"
+#include "ckpt/sockets/log_sockets.h"
 #include "ckpt/sockets/name_service.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/own_terminals.h"
@@ -156,7 +157,7 @@ static bool is_socket_of_its_own(const struct holding *h)
 		return false;
 	if (name.sun_family != AF_UNIX)
 		return connection_has_ended(fd);
-	if (name_service_is_connection(fd))
+	if (name_service_is_connection(fd) || log_socket_is(fd))
 		return true;
 	return own == sizeof(sa_family_t) &&
 	       socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_STREAM &&

@@ -23,6 +23,7 @@
 #include "ckpt/process/family_helpers.h"
 #include "ckpt/sockets/inner_connections.h"
 #include "ckpt/sockets/listening.h"
+#include "ckpt/sockets/log_sockets.h"
 #include "ckpt/sockets/name_service.h"
 #include "ckpt/sockets/named_sockets.h"
 #include "ckpt/sockets/unread_input.h"
@@ -353,7 +354,8 @@ static int check_socket(struct scan *scan, struct diag *d, const struct end *e, 
 	switch (domain) {
 	case AF_UNIX:
 		/* Home closes the connections of deputies before their root is saved. */
-		if (!name_service_is_connection(fd) && !family_helper_is_deputy(e->holding->pid))
+		if (!name_service_is_connection(fd) && !log_socket_is(fd) &&
+		    !family_helper_is_deputy(e->holding->pid))
 			check_unix(scan, d, e);
 		check_unix_input(scan, e, fd);
 		/*

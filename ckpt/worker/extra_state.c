@@ -19,6 +19,7 @@
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/process/thread_stop.h"
+#include "ckpt/sockets/log_sockets.h"
 #include "ckpt/sockets/unread_input.h"
 #include "ckpt/state/amx.h"
 #include "ckpt/state/call_dispatch.h"
@@ -270,6 +271,23 @@ static int restore_input(struct destination *d)
 	return 0;
 }
 
+static int save_log_sockets(const struct saving *v)
+{
+	const struct packer *list = &v->s->log_sockets;
+	struct packer copy = {};
+
+	pack_raw(&copy, list->data, list->len);
+	v->extra->has_log_sockets = copy.len > 0;
+	v->extra->log_sockets = (ProtobufCBinaryData){copy.len, copy.data};
+	return copy.failed ? -ENOMEM : 0;
+}
+
+static int restore_log_sockets(struct destination *d)
+{
+	log_sockets_connect(d->w->cgroup, d->extra->log_sockets.data, d->extra->log_sockets.len);
+	return 0;
+}
+
 /* ------------------------------------------------------------------ files and locks */
 
 static int save_terminals(const struct saving *v)
@@ -420,6 +438,7 @@ static const struct row {
 	{.restore = follow_symlinks,
 	 .stage = EXTRA_OBJECTS,
 	 .failure = "Cannot complete the job's mounts"},
+	{.save = save_log_sockets, .restore = restore_log_sockets, .stage = EXTRA_OBJECTS},
 	{.save = save_cpu, .restore = adapt_register_areas, .stage = EXTRA_INJECTED},
 	/* The tether's row restores these two and locked memory, in one visit of each process. */
 	{.save = save_cpu_clocks},

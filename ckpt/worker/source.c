@@ -28,6 +28,7 @@
 #include "ckpt/process/snapshot.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/sockets/inner_connections.h"
+#include "ckpt/sockets/log_sockets.h"
 #include "ckpt/sockets/name_service.h"
 #include "ckpt/sockets/named_sockets.h"
 #include "ckpt/state/late_signals.h"
@@ -298,11 +299,20 @@ static void tell_destination(struct source *s)
 		xfer_write_end(s->net, &s->err, TELL_MS);
 }
 
+/* The job may go on here. */
+static void connect_log(struct source *s)
+{
+	if (s->log_sockets.len)
+		log_sockets_connect(s->cmd->cgroup, s->log_sockets.data, s->log_sockets.len);
+	s->log_sockets.len = 0;
+}
+
 static int source_fail(struct source *s, bool refused)
 {
 	tell_destination(s);
 	if (s->criu)
 		end_criu(s);
+	connect_log(s);
 	return worker_tell_failed(s->w, &s->err, refused);
 }
 
@@ -377,6 +387,7 @@ static int source_abort(struct source *s)
 	FAIL_POINT("ckpt/abort");
 	s->lock_offers.connection = fd_close(s->lock_offers.connection);
 	end_criu(s);
+	connect_log(s);
 	return worker_tell(s->w, ENGINE_FINISHED, 0, 0);
 }
 
@@ -442,6 +453,7 @@ static int on_net(struct source *s)
 
 	if (r <= 0)
 		return r;
+	connect_log(s);
 	digest = s->cmd->parks ? pending_signals_digest(s->cmd->cgroup) : 0;
 	r = !s->cmd->checkpoint || s->cmd->parks ? check_unchanged(s) : 0;
 	if (r == 0 && !s->cmd->checkpoint)
@@ -581,7 +593,10 @@ static int start_dump(struct source *s)
 	if (s->has_sockets) {
 		named_sockets_move_back(s->cmd->init, s->cmd->cgroup);
 		name_service_disconnect(s->cmd->cgroup);
+		r = log_sockets_disconnect(s->cmd->cgroup, &s->log_sockets);
 	}
+	if (r < 0)
+		return err_sys(&s->err, r, "Cannot save the job's connection to the system log");
 	r = request_dump(s);
 	if (r == 0)
 		r = extra_save(s);
@@ -611,6 +626,7 @@ static void source_done(struct source *s)
 	copier_free(s->copier);
 	saved_rights_free(s->rights);
 	free(s->voted);
+	free(s->log_sockets.data);
 	fd_close(s->images_fd);
 	fd_close(s->lock_offers.connection);
 	criu_free(s->criu, WORKER_FREEZE_MS);

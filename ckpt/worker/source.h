@@ -15,6 +15,7 @@
 #include "ckpt/time/job_clocks.h"
 #include "ckpt/transfer/transfer.h"
 #include "ckpt/worker/worker.h"
+#include "common/pack.h"
 
 enum phase {
 	SOURCE_PREPARING,       /* the job runs, or has just been frozen */
@@ -39,6 +40,7 @@ struct source {
 		pid_t pid, inner;
 	} *voted; /* the processes at the vote of a move; @process_count of them */
 	struct lock_offers lock_offers;
+	struct packer log_sockets;    /* those that are disconnected */
 	Worker__FileNumbers *numbers; /* set before criu starts */
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */

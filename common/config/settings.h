@@ -36,6 +36,7 @@
 #define CONF_MFS_HOME CONF_MFS_MOUNT "/.home"
 #define CONF_MFS_SEALED CONF_RUN "/sealed" /* see doc/files.md */
 #define CONF_JOB_DIR CONF_RUN "/job"
+#define CONF_SYSTEM_LOG "/dev/log"
 
 #define CONF_PORT 7250
 #define CONF_SEEDS 16

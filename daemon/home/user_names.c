@@ -21,11 +21,12 @@
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "job/container/job_spec.h"
 #include "job/names/nscd.h"
 #include "proto/messages.h"
 
 #define IDLE_SECONDS 10.0
-#define QUEUE_MAX (1u << 20)
+#define QUEUE_MAX (16u << 20)
 #define NSSWITCH_MAX (64u << 10)
 
 struct helper {
@@ -60,14 +61,6 @@ bool user_names_are_needed(void)
 
 	return file_read_at(AT_FDCWD, "/etc/nsswitch.conf", NSSWITCH_MAX, &text, NULL) >= 0 &&
 	       nscd_is_needed(text, systemd_has_users());
-}
-
-static bool serves(const struct helper *h, const Mosix__JobSpec *s)
-{
-	const Mosix__JobSpec *u = h->user;
-
-	return u->uid == s->uid && u->gid == s->gid && u->n_groups == s->n_groups &&
-	       (!u->n_groups || !memcmp(u->groups, s->groups, u->n_groups * sizeof(*u->groups)));
 }
 
 static void helper_free(struct helper *h)
@@ -105,7 +98,7 @@ static int on_reply(struct conn *conn, struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	j = jobs_find(h->d, m->job);
-	if (!j || j->copy.gen != m->gen || !serves(h, j->spec))
+	if (!j || j->copy.gen != m->gen || !job_spec_has_user(j->spec, h->user))
 		return 0;
 	/* One user's large replies must not overflow a link that all jobs share. */
 	link = node_conn(h->d, j->copy.node);
@@ -118,22 +111,16 @@ static int helper_start(struct helper *h, const Mosix__JobSpec *s)
 {
 	static const char *const argv[] = {LIBEXECDIR "/mosix-names", NULL};
 	static const struct conn_ops ops = {.frame = on_reply, .closed = on_closed};
-	Mosix__JobSpec user = MOSIX__JOB_SPEC__INIT;
 	int fd, r;
 
-	user.has_uid = user.has_gid = true;
-	user.uid = s->uid;
-	user.gid = s->gid;
-	user.groups = s->groups;
-	user.n_groups = s->n_groups;
-	h->user = msg_copy(&user.base);
+	h->user = job_spec_copy_user(s);
 	if (!h->user)
 		return -ENOMEM;
 	fd = spawn_connected(h->d, &h->process, (struct spawn){.argv = argv});
 	if (fd < 0)
 		return fd;
 	r = local_conn_new(&h->conn, h->d, fd, QUEUE_MAX, &ops, h);
-	return r < 0 ? r : conn_send(h->conn, MOSIX__MSG_TYPE__MSG_NONE, &user.base, -1);
+	return r < 0 ? r : conn_send(h->conn, MOSIX__MSG_TYPE__MSG_NONE, &h->user->base, -1);
 }
 
 /* Finds or starts the process for the user of @s. Returns NULL if that fails. */
@@ -143,7 +130,7 @@ static struct helper *helper_get(struct mosixd *d, const Mosix__JobSpec *s)
 	int r;
 
 	for (h = helpers; h; h = h->next)
-		if (serves(h, s))
+		if (job_spec_has_user(s, h->user))
 			return h;
 	h = malloc(sizeof(*h));
 	if (!h)

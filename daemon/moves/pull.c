@@ -51,7 +51,7 @@ static void warn_of_staying(struct job *j, const char *why)
 	const char *node = node_title(j->d, j->copy.node);
 	struct err e;
 
-	if (j->pull.cause == PULL_SERVER && !j->pull.waits)
+	if ((j->pull.cause == PULL_SERVER || j->pull.cause == PULL_DEVICE) && !j->pull.waits)
 		err_set(&e, 0, "%s, but that fails on %s, because it cannot move home: %s",
 			j->pull.why, node, why);
 	else

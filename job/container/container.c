@@ -604,7 +604,7 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 {
 	/* The fail point builds a container that shares nothing, as a checkpoint may hold. */
 	const bool shares = FAIL_POINT("container/share") >= 0;
-	const bool shares_dev = shares && t->bound_to_home && !t->gpu_count && can_share_dev();
+	const bool shares_dev = shares && t->shares_dev && !t->gpu_count && can_share_dev();
 	int r;
 
 	copy_resolver(CONTAINER_DIR "/ext/run", &t->user);
@@ -621,7 +621,7 @@ static int build_mounts(struct container *c, const struct container_trees *t, st
 		r = add_scratch(c, t, e);
 	if (r >= 0 && t->gpu_count)
 		r = add_gpus(c, t, e);
-	if (r >= 0 && shares && (t->bound_to_home || t->shares_run))
+	if (r >= 0 && shares && t->shares_run)
 		r = share_run(c, t, e);
 	if (r >= 0 && shares_dev)
 		r = share_dev(c, e);

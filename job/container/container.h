@@ -6,7 +6,7 @@
  *
  *	DIR/root            "/" of the home node, nothing mounted below
  *	DIR/ext/{run,sys,dev,pts,shm}
- *	DIR/ext/home-dev    this node's /dev, which a job that is bound to it gets instead
+ *	DIR/ext/home-dev    this node's /dev, which a job at home gets instead
  *	DIR/resolv.conf     for a job with its own network, if home's file does not suit it
  *	DIR/ext/bind.N      one for each further mount of the home node, and for each place where
  *	                    the home node mounts /mfs (bound to this node's own /mfs)
@@ -123,8 +123,8 @@ struct container_trees {
 	const char *node_file; /* the text of CONF_NODE_FILE, or NULL */
 	const char *rsh_key;   /* that of CONF_RSH_KEY, or NULL */
 	const char *scratch;   /* the node's folder for --scratch; or NULL */
-	bool bound_to_home; /* it gets this node's /dev unless it has GPUs, and shares as below */
-	bool shares_run;    /* it gets home's /run/lock and the /run/user directory of @user */
+	bool shares_dev;       /* it gets this node's /dev, unless it has GPUs */
+	bool shares_run;       /* it gets home's /run/lock and the /run/user directory of @user */
 	struct file_user user;
 	bool shares_shm; /* it gets home's /dev/shm, and has its own at OWN_SHM_IN_FAMILY */
 };

@@ -13,6 +13,7 @@
 
 #include "common/cleanup.h"
 #include "common/files/mount_point.h"
+#include "common/net/message.h"
 #include "job/container/descriptor_spec.h"
 #include "job/container/home_mounts.h"
 #include "policy/pid_blocks.h"
@@ -109,6 +110,29 @@ bool job_spec_never_moves(const Mosix__JobSpec *spec)
 	return spec->home_only && !spec->spread;
 }
 
+bool job_spec_has_home_dev(const Mosix__JobSpec *spec)
+{
+	return spec->home_dev || job_spec_never_moves(spec);
+}
+
+Mosix__JobSpec *job_spec_copy_user(const Mosix__JobSpec *spec)
+{
+	Mosix__JobSpec user = MOSIX__JOB_SPEC__INIT;
+
+	user.has_uid = user.has_gid = true;
+	user.uid = spec->uid;
+	user.gid = spec->gid;
+	user.groups = spec->groups;
+	user.n_groups = spec->n_groups;
+	return msg_copy(&user.base);
+}
+
+bool job_spec_has_user(const Mosix__JobSpec *s, const Mosix__JobSpec *u)
+{
+	return u->uid == s->uid && u->gid == s->gid && u->n_groups == s->n_groups &&
+	       (!u->n_groups || !memcmp(u->groups, s->groups, u->n_groups * sizeof(*u->groups)));
+}
+
 const char *job_spec_hostname(const Mosix__JobSpec *spec)
 {
 	static struct utsname node;
@@ -136,6 +160,7 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.shares_run = spec->shares_run;
 	s.automatic = job_spec_shares_memory(spec);
 	s.has_home_only = s.home_only = job_spec_never_moves(spec);
+	s.has_home_dev = s.home_dev = spec->home_dev;
 	s.has_home_ipc = s.home_ipc = spec->home_ipc;
 	s.has_home_shm = s.home_shm = spec->home_shm;
 	s.hostname = spec->hostname;

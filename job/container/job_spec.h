@@ -69,6 +69,12 @@ bool job_spec_shares_shm(const Mosix__JobSpec *spec);
 bool job_spec_shares_ipc(const Mosix__JobSpec *spec);
 /* True if no process of the job can ever leave its home. */
 bool job_spec_never_moves(const Mosix__JobSpec *spec);
+/* True if the job's /dev is that of its home while it is there, unless it has been given GPUs. */
+bool job_spec_has_home_dev(const Mosix__JobSpec *spec);
+/* Returns a new spec with only the uid, gid and groups of @spec, or NULL. */
+Mosix__JobSpec *job_spec_copy_user(const Mosix__JobSpec *spec);
+/* True if @s has the uid, gid and groups of @u. */
+bool job_spec_has_user(const Mosix__JobSpec *s, const Mosix__JobSpec *u);
 #define JOB_IS_RESIDENT "belongs to its node (mosix-run --resident)"
 /* True if the job starts again when this try fails. */
 bool job_spec_has_retries(const Mosix__JobSpec *spec);

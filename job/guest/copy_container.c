@@ -36,7 +36,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 	struct container_trees t = {
 		.home_node = jobid_home(c->job),
 		.tree = job_copy_find_tree(c, tree),
-		.bound_to_home = job_spec_never_moves(spec) && job_copy_is_at_home(c),
+		.shares_dev = job_spec_has_home_dev(spec) && job_copy_is_at_home(c),
 		.has_node_devices = spec->resident,
 		.gpus = a->gpus,
 		.gpu_count = a->n_gpus,
@@ -47,7 +47,8 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.scratch = a->scratch,
 		.rules = spec->mount_rules,
 		.rule_count = spec->n_mount_rules,
-		.shares_run = spec->shares_run,
+		.shares_run =
+			spec->shares_run || (job_spec_never_moves(spec) && job_copy_is_at_home(c)),
 		.user = job_spec_user(spec),
 		.sealed = spec->uid ? spec->sealed_trees : 0,
 		.shares_shm = job_spec_shares_shm(spec),

@@ -19,6 +19,7 @@
 #include "job/guest/family/splitter.h"
 #include "job/guest/guest.h"
 #include "job/guest/move/family_steps.h"
+#include "job/guest/system_log.h"
 
 static void on_order(struct guest *g, void *m)
 {
@@ -141,8 +142,12 @@ static void on_lease(struct guest *g, void *m)
 
 static void on_name(struct guest *g, void *m)
 {
-	if (((const Mosix__NameLookup *)m)->is_dns)
+	const Mosix__LookupKind kind = ((const Mosix__NameLookup *)m)->kind;
+
+	if (kind == MOSIX__LOOKUP_KIND__LOOKUP_DNS)
 		tether_on_name_reply(g->tether, m);
+	else if (kind == MOSIX__LOOKUP_KIND__LOOKUP_LOG)
+		system_log_on_reply(m);
 	else
 		user_names_on_reply(g->names, m);
 }

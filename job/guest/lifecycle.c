@@ -35,6 +35,7 @@
 #include "common/system/proc.h"
 #include "common/system/scheduling.h"
 #include "job/container/descriptor_spec.h"
+#include "job/container/device_stand_ins.h"
 #include "job/container/job_spec.h"
 #include "job/container/memory_use.h"
 #include "job/container/shm_delivery.h"
@@ -49,6 +50,7 @@
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
 #include "job/guest/lent_pipes.h"
+#include "job/guest/system_log.h"
 #include "job/guest/tether/stat_calls.h"
 
 #define FAMILY_BOOST 10 /* nice levels */
@@ -273,6 +275,11 @@ int guest_build_container(struct guest *g, struct err *e)
 		r = network_prepare(g->network, e);
 	if (r >= 0)
 		r = copy_container_build(&g->copy.container, &g->copy, g->assignment, e);
+	if (r >= 0)
+		r = device_stand_ins_add(&g->copy.container, g->copy.spec,
+					 job_copy_is_at_home(&g->copy), e);
+	if (r >= 0)
+		r = system_log_listen(&g->copy, g->daemon, e);
 	if (r >= 0)
 		r = open_state_watch(g, e);
 	lent_pipes_prepare(&g->copy, g->streams, life.watch_fd);
@@ -783,12 +790,14 @@ static bool is_part(const struct guest *g)
 /* Returns what the user must know about the end of the job, or NULL. */
 static char *list_warnings(const struct guest *g)
 {
+	const char *of_devices = device_stand_ins_take_warning(&g->copy.container);
 	const struct {
 		bool applies;
 		const char *text;
 	} warnings[] = {
 		{*life.loss.text && !is_part(g), life.loss.text},
 		{*life.delivery.text, life.delivery.text},
+		{of_devices, of_devices},
 		{memory_use_has_lost_process(g->copy.cgroup),
 		 "the kernel has killed a process of the job for lack of memory; -m reserves some, "
 		 "unless the node limits its users; a queued job may get no more than its -m"},
@@ -957,7 +966,7 @@ void guest_job_before_wait(struct guest *g)
 		life.init_exited = true;
 	}
 	if (streams_is_finished(g->streams) && carried_is_finished(g->carried) &&
-	    !ev_is_active(&life.delivery_io))
+	    !ev_is_active(&life.delivery_io) && (life.killed || system_log_is_idle()))
 		GUEST_STEP(g, EXITED);
 }
 

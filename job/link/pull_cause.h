@@ -14,6 +14,7 @@ enum pull_cause {
 	PULL_TO_SPREAD,   /* home's own pull, for which no call waits */
 	PULL_CARRIED,     /* its carried descriptors need home, or would be faster there */
 	PULL_SERVER,      /* it calls a server of home; that call fails if the job stays */
+	PULL_DEVICE,      /* it opens a device of home; likewise */
 };
 
 /* Ends the text of a pull if the job cannot go on where it is. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-names answers the lookups of one user's jobs at their home, with that user's rights
- * (daemon/home/user_names.h). Each lookup has a thread, so that a slow one delays no other. The
- * process ends when mosixd closes descriptor 3.
+ * mosix-names answers the lookups of one user's jobs at their home, and writes their lines to the
+ * system log, with that user's rights (daemon/home/user_names.h). Each lookup has a thread, so that
+ * a slow one delays no other. The process ends when mosixd closes descriptor 3.
  */
 #include <argp.h>
 #include <grp.h>
@@ -10,12 +10,15 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
+#include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/log.h"
 #include "common/net/message.h"
+#include "common/scope_lock.h"
 #include "common/version.h"
 #include "job/names/dns.h"
 #include "job/names/nscd.h"
@@ -24,7 +27,7 @@
 #define DAEMON_FD 3
 #define THREADS_MAX 768 /* each may have a socket */
 
-/* The only lock. It guards @output and @running. */
+/* The only lock. It guards @output, @running and the list in is_new_batch(). */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct chan *output;
 static Mosix__NameLookup *running[THREADS_MAX];
@@ -37,13 +40,44 @@ static void flush_output(void)
 		chan_write(output);
 }
 
+/* Returns false for a batch that the guest has repeated before it had the answer. */
+static bool is_new_batch(const Mosix__NameLookup *m)
+{
+	static struct {
+		uint64_t job, gen, serial;
+	} written[THREADS_MAX];
+	static size_t count;
+	const typeof(*written) batch = {m->job, m->gen, m->serial};
+
+	LOCK_SCOPE(&lock);
+	for (size_t i = 0; i < THREADS_MAX; i++)
+		if (!memcmp(&written[i], &batch, sizeof(batch)))
+			return false;
+	written[count++ % THREADS_MAX] = batch;
+	return true;
+}
+
+static void write_log(const Mosix__NameLookup *m)
+{
+	static const struct sockaddr_un log = {AF_UNIX, CONF_SYSTEM_LOG};
+	_cleanup_fd_ int fd = is_new_batch(m) ? socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
+	struct unpacker lines = {.data = m->data.data, .len = m->data.len};
+	size_t len;
+
+	for (const uint8_t *line;
+	     fd >= 0 && lines.len && (line = unpack_blob(&lines, SIZE_MAX, &len));)
+		(void)sendto(fd, line, len, 0, (const struct sockaddr *)&log, sizeof(log));
+}
+
 static void *answer_lookup(void *arg)
 {
 	Mosix__NameLookup **slot = arg, reply = **slot;
 	struct packer p = {0};
 	struct nscd_request q;
 
-	if (reply.is_dns)
+	if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_LOG)
+		write_log(&reply);
+	else if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_DNS)
 		p.failed = !dns_ask(reply.data.data, reply.data.len, &p) || p.failed;
 	else if (nscd_parse(reply.data.data, reply.data.len, &q) == 0)
 		nscd_answer(&q, &p);
@@ -68,7 +102,7 @@ static Mosix__NameLookup **find_slot(const Mosix__NameLookup *m)
 		if (!other)
 			slot = &running[i];
 		else if (other->job == m->job && other->gen == m->gen &&
-			 other->serial == m->serial && other->is_dns == m->is_dns)
+			 other->serial == m->serial && other->kind == m->kind)
 			return NULL;
 	}
 	return slot;

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Checks what jobs share with their home in /dev and /run, above all those that are bound to it (mosix-run -h).
-# everyday: home's devices, /run/lock, /run/user/UID and System V IPC; checkpoints of bound jobs, old ones too
+# Checks what jobs share with their home in /run, above all those that are bound to it (mosix-run -h).
+# everyday: /run/lock, /run/user/UID and System V IPC; checkpoints of bound jobs, old ones too
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -10,17 +10,8 @@ unbalanced
 needs_fail_points
 
 runtime=/run/user/$(lab sh n1 id -u alice)
-on_exit "lab sh n1 rm -rf /run/mosix-fail /dev/test-open /dev/test-closed /run/lock/test $runtime"
+on_exit "lab sh n1 rm -rf /run/mosix-fail /run/lock/test $runtime"
 bound() { lab sh -u alice n1 mosix-run -h "$@"; }
-
-devices() {
-	lab sh n1 sh -c 'mknod -m 600 /dev/test-open c 1 5 && chown alice /dev/test-open && mknod -m 600 /dev/test-closed c 1 5'
-	assert_eq "$(bound head -c 3 /dev/test-open | wc -c)" 3
-	assert_match "$(bound head -c 3 /dev/test-closed 2>&1)" 'Permission denied'
-	assert_match "$(bound script -qc tty /dev/null)" '^/dev/pts/0'
-	lab sh -u alice n1 mosix-run test ! -e /dev/test-open
-}
-try "a bound job can open the devices that its user can, and another job has none" devices
 
 run_directories() {
 	lab sh n1 install -d -m 700 -o alice "$runtime"

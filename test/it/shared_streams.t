@@ -141,7 +141,7 @@ try "grep knows its own output" own_output
 restored() { # INSIDE OUTSIDE AT-THE-RESTORE
 	gives 'a b c d e' <<-SH
 		spread '{ echo a; far "echo b; : >ready; await go; echo c; echo d"; echo e; } $1' $2 &
-		await ready; job=\$(mosixctl ps -o job | tail -1 | xargs)
+		await ready; job=\$(mosixctl ps -o job,state | awk '\$2 == "running" { print \$1; exit }')
 		mosixctl checkpoint -q \$job saved; { mosixctl kill -KILL \$job >/dev/null; wait; } 2>/dev/null; : >go
 		mosix-run --restore saved $3; grep -x . out | xargs
 	SH

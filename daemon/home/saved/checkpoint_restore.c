@@ -256,8 +256,12 @@ int checkpoint_fit_child_mounts(const struct job *root, Mosix__JobSpec *saved, s
 	if (r < 0)
 		return r;
 	keep_mounts_of(saved, root->spec, now);
-	/* This follows today's settings, as for any restored job. */
+	/* These follow today's settings, as for any restored job. */
 	saved->has_home_names = saved->home_names = now->home_names;
+	saved->has_home_dev = saved->home_dev = now->home_dev && root->spec->home_dev;
+	SWAP(saved->has_home_devices, now->has_home_devices);
+	SWAP(saved->home_devices, now->home_devices);
+	SWAP(saved->home_log, now->home_log);
 	return 0;
 }
 

@@ -35,6 +35,7 @@
 #include "daemon/copies/own_nfs.h"
 #include "daemon/home/start/arguments.h"
 #include "daemon/home/start/caller_limits.h"
+#include "daemon/home/start/home_devices.h"
 #include "daemon/home/user_names.h"
 #include "daemon/mfs/sealed_trees.h"
 #include "job/container/descriptor_spec.h"
@@ -411,6 +412,8 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 		r = set_mounts(d, s);
 	if (r == 0)
 		r = set_hosts(d, s);
+	if (r == 0)
+		r = home_devices_describe(s);
 	if (r < 0)
 		return err_sys(e, r, "Cannot describe the job");
 	relay_unreachable_files(d, s);

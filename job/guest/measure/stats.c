@@ -11,6 +11,7 @@
 #include "common/fail_point.h"
 #include "common/system/cgroup.h"
 #include "common/system/freeze_mark.h"
+#include "job/container/device_stand_ins.h"
 #include "job/container/job_spec.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/family/returned.h"
@@ -248,7 +249,10 @@ static void on_sample(void *arg, void *answer)
 {
 	struct stats *s = arg;
 	struct sample *sample = answer;
+	const char *warning = device_stand_ins_take_warning(&s->copy->container);
 
+	if (warning)
+		daemon_tell_user(s->daemon, "%s", warning);
 	if (sample)
 		stats_note_rss(s, sample->numbers.rss);
 	if (sample && s->copy->spec->automatic)

@@ -38,6 +38,7 @@
 #include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
 #include "job/guest/move/obstacles.h"
+#include "job/guest/system_log.h"
 
 #define GIVE_UP_SECONDS 2.0
 #define CROWD_SECONDS 8.0 /* more after doubts; see retry_or_give_up() */
@@ -375,6 +376,10 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 	/* The dump has written the job's mapped pages back, and has flushed its files. */
 	if (ev->kind == ENGINE_DUMPED && obstacles_has_lost_writes(&g->copy, &e)) {
 		GUEST_STEP(g, FAILED, .refused = true, ERR_FIELDS(e));
+	} else if (ev->kind == ENGINE_DUMPED &&
+		   (g->copy.parking || !job_copy_is_saving(&g->copy)) && !system_log_is_idle()) {
+		GUEST_STEP(g, FAILED, .cause = CAUSE_TRANSIENT,
+			   .text = "its lines have not reached the system log yet; try again");
 	} else if (ev->kind == ENGINE_PAUSE) {
 		GUEST_STEP(g, PAUSE, .detail = ev);
 	} else if (ev->kind == ENGINE_GO_ON) {

@@ -36,6 +36,7 @@
 #include "common/system/proc.h"
 #include "common/time_budget.h"
 #include "job/carried/stand_in.h"
+#include "job/container/device_stand_ins.h"
 #include "job/container/job_spec.h"
 #include "job/guest/tether/affinity_calls.h"
 #include "job/guest/tether/directory_locks.h"
@@ -496,7 +497,7 @@ static void judge_path(struct trial *t, int path)
 {
 	const int dir = path ? (int)t->call->args[0] : AT_FDCWD;
 	char name[PATH_MAX] = "";
-	struct stat st;
+	struct stat st = {};
 
 	(void)held_call_read(t->call, t->call->args[path], name, sizeof(name) - 1);
 	if (names_kept(t, name))
@@ -504,8 +505,12 @@ static void judge_path(struct trial *t, int path)
 	if (t->verdict->kind || traps_find_path(t->call->number) >= 0)
 		return;
 	/* The jobserver of make is empty here, which is right: the job has a token without it. */
-	if (!strstr(name, "/GMfifo") && find_file(t, dir, name, S_IFIFO, &st))
+	if (!strstr(name, "/GMfifo") && find_file(t, dir, name, S_IFIFO, &st)) {
 		pull(t, "opens the named pipe %s", name);
+	} else if (device_stand_in_is(&st)) {
+		pull(t, "opens the device %s", name);
+		t->verdict->cause = PULL_DEVICE;
+	}
 }
 
 bool tether_is_ipc_call(int number)

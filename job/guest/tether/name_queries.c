@@ -38,7 +38,8 @@ static int ask_home(struct name_queries *q, struct route route, const struct dns
 	route.serial = ++q->serial;
 	route.server = query->server;
 	q->routes[route.serial % ROUTES] = route;
-	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_is_dns = m.is_dns = true;
+	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
+	m.kind = MOSIX__LOOKUP_KIND__LOOKUP_DNS;
 	m.job = q->copy->job;
 	m.gen = q->copy->gen;
 	m.serial = route.serial;

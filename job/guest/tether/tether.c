@@ -15,6 +15,7 @@
 #include <linux/audit.h>
 #include <linux/seccomp.h>
 
+#include "ckpt/files/stat_shim.h"
 #include "ckpt/process/far_semaphore.h"
 #include "common/cleanup.h"
 #include "common/mfs/job_marks.h"
@@ -136,6 +137,8 @@ static void decline(struct tether *t, struct call *c)
 		return;
 	if (c->verdict.meets_stranger)
 		(void)call_queue_answer(&t->queue, c, c->verdict.result, 0);
+	else if (c->verdict.cause == PULL_DEVICE)
+		(void)call_queue_answer(&t->queue, c, -ENODEV, 0);
 	else if (c->what.number == CALL_32BIT)
 		kill_32bit(t, c);
 	else if (tether_is_ipc_call(c->what.number))
@@ -796,6 +799,12 @@ static void on_call(void *tether, struct call *c, const struct seccomp_data *dat
 		c->what.number = CALL_32BIT;
 		c->is_judged = true;
 		c->verdict = (struct verdict){VERDICT_PULL, .text = "it starts a 32-bit program"};
+	} else if (stat_shim_serves(c->what.number) && c->what.args[0] == UINT64_MAX &&
+		   c->what.args[1] == (KEY_OF_KEPT | KEY_OF_DEVICE) &&
+		   !job_copy_is_at_home(((struct tether *)tether)->copy)) {
+		c->is_judged = true;
+		c->verdict = (struct verdict){VERDICT_PULL, .cause = PULL_DEVICE,
+					      .text = "it looks at a device"};
 	} else if (!sort_carried(tether, c, data)) {
 		sort_call(tether, c);
 	}

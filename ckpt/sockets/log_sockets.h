@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Carries a job's connections to the system log, which the C library keeps open. criu saves no
+ * socket whose peer lies outside the job. So the worker disconnects them for the dump, and then
+ * connects those of both copies to their /dev/log again. They are datagram sockets, and the job is
+ * frozen meanwhile, so it notices nothing.
+ */
+#ifndef MOSIX_CKPT_SOCKETS_LOG_SOCKETS_H
+#define MOSIX_CKPT_SOCKETS_LOG_SOCKETS_H
+
+#include "common/pack.h"
+
+/* Where the guest listens in the job (job/guest/system_log.h). */
+#define LOG_SOCKET_OF_GUEST "/run/mosix.log"
+
+bool log_socket_is(int fd);
+/* Appends a list of the sockets to @ret. Returns 0 or a negative errno. */
+int log_sockets_disconnect(const char *cgroup, struct packer *ret);
+/* Takes such a list. A socket stays unconnected if there is no log, as after the end of that. */
+void log_sockets_connect(const char *cgroup, const uint8_t *list, size_t len);
+
+#endif
