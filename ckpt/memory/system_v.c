@@ -6,9 +6,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <stdio.h>
-#include <sys/msg.h>
 #include <sys/param.h>
-#include <sys/sem.h>
 #include <sys/shm.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -130,40 +128,4 @@ static int remove_segment(struct segment *s)
 int system_v_remove(int ns, int id)
 {
 	return call_in(ns, remove_segment, &(struct segment){.id = id});
-}
-
-union status {
-	struct shmid_ds shm;
-	struct semid_ds sem;
-	struct msqid_ds msg;
-	struct shm_info shm_info;
-	struct seminfo sem_info;
-	struct msginfo msg_info;
-};
-
-static bool may_use(const struct ipc_perm *p, uid_t uid)
-{
-	return p->cuid == uid || p->uid == uid || p->mode & (S_IWGRP | S_IWOTH);
-}
-
-bool system_v_has_objects(uid_t uid, time_t since)
-{
-	union status s;
-
-	/* A segment that is marked for removal ends with the processes that have attached it. */
-	for (int i = shmctl(0, SHM_INFO, &s.shm); i >= 0; i--)
-		if (shmctl(i, SHM_STAT_ANY, &s.shm) >= 0 && may_use(&s.shm.shm_perm, uid) &&
-		    !(s.shm.shm_perm.mode & SHM_DEST) &&
-		    (s.shm.shm_ctime >= since || s.shm.shm_atime >= since))
-			return true;
-	for (int i = semctl(0, 0, SEM_INFO, &s); i >= 0; i--)
-		if (semctl(i, 0, SEM_STAT_ANY, &s) >= 0 && may_use(&s.sem.sem_perm, uid) &&
-		    (s.sem.sem_ctime >= since || s.sem.sem_otime >= since))
-			return true;
-	for (int i = msgctl(0, MSG_INFO, &s.msg); i >= 0; i--)
-		if (msgctl(i, MSG_STAT_ANY, &s.msg) >= 0 && may_use(&s.msg.msg_perm, uid) &&
-		    (s.msg.msg_ctime >= since || s.msg.msg_stime >= since ||
-		     s.msg.msg_rtime >= since))
-			return true;
-	return false;
 }

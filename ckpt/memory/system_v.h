@@ -23,10 +23,4 @@ int system_v_new_namespace(struct namespace_owner owner);
 int system_v_create(int ns, int id, uint32_t key, uint64_t bytes);
 int system_v_remove(int ns, int id);
 
-/*
- * True if the caller's namespace has a segment, semaphore or message queue that @uid may use, and
- * that was made or used at the time @since or later.
- */
-bool system_v_has_objects(uid_t uid, time_t since);
-
 #endif

@@ -2,6 +2,7 @@
 /* Looks at the times of the latest operations; see home_ipc.h. */
 #include "ckpt/movable/home_ipc.h"
 
+#include <stdint.h>
 #include <sys/msg.h>
 #include <sys/sem.h>
 #include <sys/shm.h>
@@ -15,13 +16,16 @@
 #include "common/system/proc.h"
 
 #define QUIET_SECONDS 10
+#define NEVER INT64_MAX
 
 static bool may_use(const struct ipc_perm *p, uid_t uid)
 {
 	return !uid || p->uid == uid || p->cuid == uid || p->mode & (S_IWGRP | S_IWOTH);
 }
 
-static bool has_used_semaphore(uid_t uid, time_t since)
+/* An object counts if it was used at the time @used or later, or made or changed at @made or later.
+ */
+static bool has_semaphore(uid_t uid, time_t used, time_t made)
 {
 	struct seminfo info;
 
@@ -29,39 +33,40 @@ static bool has_used_semaphore(uid_t uid, time_t since)
 		struct semid_ds set = {0};
 
 		if (semctl(i, 0, SEM_STAT_ANY, &set) >= 0 && may_use(&set.sem_perm, uid) &&
-		    set.sem_otime >= since)
+		    (set.sem_otime >= used || set.sem_ctime >= made))
 			return true;
 	}
 	return false;
 }
 
-static bool has_used_queue(uid_t uid, time_t since)
+static bool has_queue(uid_t uid, time_t used, time_t made)
 {
 	struct msqid_ds q = {0};
 
 	for (int i = msgctl(0, MSG_INFO, &q); i >= 0; i--)
 		if (msgctl(i, MSG_STAT_ANY, &q) >= 0 && may_use(&q.msg_perm, uid) &&
-		    (q.msg_stime >= since || q.msg_rtime >= since))
+		    (q.msg_stime >= used || q.msg_rtime >= used || q.msg_ctime >= made))
 			return true;
 	return false;
 }
 
-bool home_ipc_has_any(void)
+bool home_ipc_has_objects(uid_t uid, time_t since)
 {
-	union {
-		struct shmid_ds argument;
-		struct shm_info all;
-	} segments = {};
+	struct shmid_ds s = {0};
 
-	(void)shmctl(0, SHM_INFO, &segments.argument);
-	return segments.all.used_ids || has_used_semaphore(0, 0) || has_used_queue(0, 0);
+	/* A segment that is marked for removal ends with the processes that have attached it. */
+	for (int i = shmctl(0, SHM_INFO, &s); i >= 0; i--)
+		if (shmctl(i, SHM_STAT_ANY, &s) >= 0 && may_use(&s.shm_perm, uid) &&
+		    !(s.shm_perm.mode & SHM_DEST) && (s.shm_ctime >= since || s.shm_atime >= since))
+			return true;
+	return has_semaphore(uid, since, since) || has_queue(uid, since, since);
 }
 
 bool home_ipc_is_busy(uid_t uid)
 {
 	const time_t since = time(NULL) - QUIET_SECONDS;
 
-	return has_used_semaphore(uid, since) || has_used_queue(uid, since);
+	return has_semaphore(uid, since, NEVER) || has_queue(uid, since, NEVER);
 }
 
 bool home_ipc_may_undo(pid_t pid, uid_t uid)
@@ -73,5 +78,5 @@ bool home_ipc_may_undo(pid_t pid, uid_t uid)
 	if (syscall(SYS_kcmp, getpid(), pid, KCMP_SYSVSEM, 0, 0) == 0 || proc_stat(pid, &st) < 0)
 		return false;
 	boot = time(NULL) - 1 - clock_read_nsec(CLOCK_BOOTTIME) / 1000000000;
-	return has_used_semaphore(uid, boot + (time_t)st.start / sysconf(_SC_CLK_TCK));
+	return has_semaphore(uid, boot + (time_t)st.start / sysconf(_SC_CLK_TCK), NEVER);
 }

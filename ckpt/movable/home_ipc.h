@@ -5,8 +5,8 @@
 
 #include <sys/types.h>
 
-/* True if the namespace has any object. */
-bool home_ipc_has_any(void);
+/* True if an object that @uid may change was made or used at the time @since or later. */
+bool home_ipc_has_objects(uid_t uid, time_t since);
 /* True if anybody has just used a semaphore or queue that @uid may change. */
 bool home_ipc_is_busy(uid_t uid);
 /*

@@ -163,12 +163,12 @@ void home_ties_check(struct look *l)
 
 	/* A node that allows no tether gives no file numbers either, and has let the calls pass. */
 	if (!l->job->is_at_home && l->job->has_home_ipc && !l->job->keeps_numbers &&
-	    look_wants(l, RESOURCE_NODE_IPC) && home_ipc_has_any())
+	    look_wants(l, RESOURCE_NODE_IPC) && home_ipc_has_objects(0, 0))
 		look_report(l, RESOURCE_NODE_IPC, NULL, NULL);
-	if (!l->job->is_at_home)
-		return;
 	if (l->job->has_home_ipc && look_wants(l, RESOURCE_HOME_SEGMENT))
 		check_segments(l);
+	if (!l->job->is_at_home)
+		return;
 	if (l->job->has_home_ipc && look_wants(l, RESOURCE_HOME_SEMAPHORE))
 		check_undo(l);
 	if (!l->job->is_automatic_child)

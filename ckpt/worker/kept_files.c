@@ -9,7 +9,7 @@
 #include "ckpt/files/shared_files.h"
 #include "ckpt/kept/held.h"
 #include "ckpt/kept/renamed.h"
-#include "ckpt/memory/system_v.h"
+#include "ckpt/movable/home_ipc.h"
 #include "ckpt/process/tasks.h"
 #include "ckpt/worker/source.h"
 #include "common/cleanup.h"
@@ -27,7 +27,7 @@ static bool may_use_ipc_of_home(const struct source *s)
 	const time_t since = (time_t)(s->cmd->first_start_usec / 1000000) - 1;
 
 	return tasks_namespace(s->cmd->init, "ipc") == tasks_namespace(getpid(), "ipc") &&
-	       system_v_has_objects(s->user.uid, since);
+	       home_ipc_has_objects(s->user.uid, since);
 }
 
 /* A restore repeats these warnings. */

@@ -55,6 +55,7 @@ static void *watch_thread(void *arg)
 		{.fd = change_queue_fd(deleg.changes), .events = POLLIN},
 		{.fd = signals, .events = POLLIN},
 		{.fd = mountinfo, .events = POLLPRI},
+		{.fd = change_queue_fd(deleg.writes), .events = POLLIN},
 	};
 	uint64_t ticked = 0;
 	int ms = TICK_MS;
@@ -107,7 +108,8 @@ static int open_event_sources(void)
 	signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	mountinfo = openat(server.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
 	deleg.changes = change_queue_new(CHANGES_ON_SUBVOLUMES);
-	if (signals < 0 || mountinfo < 0 || !deleg.changes)
+	deleg.writes = change_queue_new(CHANGES_ON_SUBVOLUMES | CHANGES_BY_PROCESS);
+	if (signals < 0 || mountinfo < 0 || !deleg.changes || !deleg.writes)
 		return -errno;
 	return mount_changes_start();
 }
@@ -129,4 +131,5 @@ void deleg_start(void)
 	log_warn("Cannot watch files for changes, so other nodes will not cache them: %s",
 		 strerror(-r));
 	change_queue_free(steal_ptr(deleg.changes));
+	change_queue_free(steal_ptr(deleg.writes));
 }
