@@ -23,7 +23,7 @@ enum cause {
 	CAUSE_NO_ROOM,       /* the node's queue has no room for the job */
 	CAUSE_NO_MEMORY,     /* the node has no memory for the images */
 	CAUSE_REGISTERS,     /* the job cannot be adapted to the registers of that CPU */
-	CAUSE_NO_WAY_BACK,   /* from that CPU the job could not come home */
+	CAUSE_OTHER_CPU,     /* nobody has agreed to that kind of CPU */
 	CAUSE_NEEDS_HOME,    /* the job shares a file or a lock in a way that works only at home */
 	CAUSE_FILE_NUMBERS,  /* the job would lose data under other device or inode numbers */
 	CAUSE_DENIED,        /* criu has got EACCES */

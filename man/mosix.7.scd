@@ -66,7 +66,9 @@ Each job runs in its own container.
   *mosix-run*(1)). The IDs of the other processes mean something only to jobs.
 - *kill*(2) reaches the user's processes at home and in other jobs. A detached job reaches only
   those in jobs, and gets EPERM for the others.
-- _/dev_ contains null, zero, full, random, urandom, tty and the job's terminals.
+- A job comes home to use a device that its user can open there, and stays while it has that open. A job of the queue
+  has only null, zero, full, random, urandom, tty, fuse and its terminals, unless it has *-h*, *--gpus* or *--resident*.
+- The system log (_/dev/log_) is that of home. Its lines have the job's user, but the PID of a helper.
 - _/dev/shm_ and System V IPC are those of home. A job comes home to use System V IPC; if it cannot, the call fails with
   ENOSYS. Some jobs have their own; see *--own-shm* and *--own-ipc* in *mosix-run*(1).
 - _/run_ is the job's own, so the job cannot reach the daemons whose sockets lie there. _/run/lock_ and
@@ -129,12 +131,6 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  A write that waits for its reader goes on after a move, freeze or checkpoint, but does not notice a later
    *shutdown*(2) by the reader of a unix socket. It is cut short, as by Ctrl-Z, in a 32-bit program.
    A freeze can also cut it in a job that runs a debugger.
-|  Moves between CPUs of Intel and AMD
-:  Instructions that only estimate, such as RCPPS, give slightly different results.
-|  Moves to a CPU with other registers
-:  Signals and first calls into a library take more stack: up to 2 KiB, or 10 KiB with AMX. A coroutine may
-   lack that room, and a static program still gets the old _\_SC\_MINSIGSTKSZ_. A signal handler that has switched
-   stacks may return with wrong vector registers.
 
 ## Files away from home
 
@@ -191,8 +187,6 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  Away, it finds none.
 |  Connects a UDP socket to localhost before its server has started, or is restored with such a socket
 :  Away, the datagrams of that socket stay on the node.
-|  Writes to the system log
-:  The messages are lost, because the job cannot reach _/dev/log_.
 |  Takes turns with other jobs at one pipe or terminal
 :  Lines can mix (LOCKS in *mosix-consistency*(7)). Append to a file instead.
 |  Listens without *--net*, and leaves home
@@ -239,8 +233,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 
 [[ *If the job*
 :< *Then*
-|  Uses a GPU or another device
-:  The job's _/dev_ lacks it. Use *mosix-run --gpus*, or *-h*, which gives the job home's _/dev_.
+|  Uses a device while it is away
+:  The device is missing if home has got it after the job's start, or if the job has *--lock* or *--no-tether*. Use *-h*.
 |  Uses a socket for other datagrams that it has connected to a name server on loopback
 :  Away, they fail with ENETUNREACH.
 |  Resizes two adjacent mappings with one *mremap*(2)
@@ -303,15 +297,21 @@ A job cannot move to a CPU that lacks a feature of its earlier CPUs, because its
 So once it has run on a better CPU, it cannot move back, not even to its home. *mosixctl nodes -l* shows which nodes can
 exchange jobs.
 
-A CPU may also have other registers, as with AVX-512. MOSIX adapts the job to it, but refuses programs that
-handle registers themselves, such as Wine, .NET or sanitizers. Balancing avoids such a CPU if the job could not come
-home from it; *mosixctl migrate*, a drain or a recovery may still take the job there.
+On a CPU of another maker or with other registers, a job's results may change:
+
+- Instructions that only estimate, such as RCPPS, round differently on Intel and AMD.
+- With other registers, as of AVX-512, signals and first calls into a library take more stack: up to 2 KiB, or 10 KiB with
+  AMX. A coroutine may lack that room, and a static program still gets the old _\_SC\_MINSIGSTKSZ_. A signal handler that
+  has switched stacks may return with wrong vector registers.
+
+So only *mosixctl migrate* takes a job to such a CPU; balancing, a drain and a recovery do not. MOSIX then adapts the job, but
+refuses programs that handle registers themselves, such as Wine, .NET or sanitizers.
 
 A program may be built for home's CPU, so a job starts only on nodes with all of home's instructions. There are two
 exceptions: none of those nodes is large enough, or home is drained and none of them can take the job. Processes that
 leave with *--spread* need exactly home's instructions, because a compiler may build for its own CPU.
 
-To lift the rules for starts and for balancing, name nodes with *--on* (even *--on all*), or set *any_cpu* in
+To lift the rules for starts and for automatic moves, name nodes with *--on* (even *--on all*), or set *any_cpu* in
 home's *mosixd.conf*(5).
 
 # REQUIREMENTS

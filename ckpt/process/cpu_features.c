@@ -26,6 +26,7 @@
 
 /* Some flags in records and checkpoints have this before their names. */
 #define STORED_PREFIX "cqm:"
+#define MAKER_PREFIX "maker:" /* of a flag that stands for no instruction */
 
 enum cpuid_register { EAX, EBX, ECX, EDX };
 
@@ -226,6 +227,16 @@ static bool is_usable(const struct feature *f, uint64_t xcr0)
 	return !(f->sets & ~xcr0) && read_cpuid(f->leaf, f->subleaf, f->reg) >> f->bit & 1;
 }
 
+static const char *name_maker(void)
+{
+	const uint32_t first_letters = read_cpuid(0, 0, EBX);
+
+	if (TEST_NUMBER("node/other-maker", 0) ||
+	    (first_letters != signature_AMD_ebx && first_letters != signature_INTEL_ebx))
+		return MAKER_PREFIX "other";
+	return first_letters == signature_AMD_ebx ? MAKER_PREFIX "amd" : MAKER_PREFIX "intel";
+}
+
 /* Copies the union of two sorted lists to @ret. The caller releases @ret even on failure. */
 static int merge_flags(char *const *a, size_t na, char *const *b, size_t nb, struct cpu *ret)
 {
@@ -252,7 +263,7 @@ int cpu_read(struct cpu *ret)
 	struct cpu c = {.xfeatures = cpu_xcr0(),
 			.xsave_size = cpu_xsave_size(),
 			.registers = CPU_REGISTERS_ADAPTABLE};
-	const char *names[ARRAY_SIZE(features) + 2];
+	const char *names[ARRAY_SIZE(features) + 3];
 	size_t count = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++)
@@ -260,6 +271,7 @@ int cpu_read(struct cpu *ret)
 			names[count++] = features[i].name;
 	if (getauxval(AT_HWCAP2) & KERNEL_ALLOWS_FSGSBASE)
 		names[count++] = "fsgsbase";
+	names[count++] = name_maker();
 	if (TEST_NUMBER("node/more-instructions", 0))
 		names[count++] = "lwp"; /* which no current CPU has */
 	qsort(names, count, sizeof(*names), compare_flags);
@@ -368,6 +380,20 @@ bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b)
 	/* AMD and Intel place the same registers at different offsets, which shows in the size. */
 	return a->xfeatures == b->xfeatures &&
 	       (a->xsave_size == b->xsave_size || !a->xsave_size || !b->xsave_size);
+}
+
+bool cpu_knows_maker(const struct cpu *job, const struct cpu *node)
+{
+	bool has_any = false;
+
+	for (size_t i = 0; i < job->flag_count; i++) {
+		if (strncmp(job->flags[i], MAKER_PREFIX, strlen(MAKER_PREFIX)) != 0)
+			continue;
+		if (has_flag(node, job->flags[i]))
+			return true;
+		has_any = true;
+	}
+	return !has_any;
 }
 
 static bool has_suitable_registers(const struct cpu *from, const struct cpu *to, const char *name,

@@ -74,6 +74,8 @@ int cpu_add_node(struct cpu *job, const struct cpu *node);
 size_t cpu_list_missing(const struct cpu *from, const struct cpu *to, char list[CPU_LIST_MAX]);
 /* True if both CPUs save the same registers in the same way, as far as that is known. */
 bool cpu_has_same_registers(const struct cpu *a, const struct cpu *b);
+/* True if @job has run on a CPU of the same maker as @node, or if its record does not say. */
+bool cpu_knows_maker(const struct cpu *job, const struct cpu *node);
 /*
  * True if a job that needs @from can continue on @to. If not, @e names the difference; @name is the
  * name of the node @to. Flags must be sorted. Only flags of instructions count.

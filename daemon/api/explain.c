@@ -117,26 +117,28 @@ static bool describe_unsuitable(const struct job *j, struct err *e)
 	return names.count;
 }
 
-/* Names the nodes that would take the running job, but from which it could not come home. */
-static struct node_names find_one_way(const struct job *j)
+/* Names the nodes that would take the running job, but need its user's consent. */
+static struct node_names find_other_kinds(const struct job *j)
 {
 	const struct node *at = nodes_find(j->d, j->copy.node);
 	struct node_names names = {0};
 
 	for (const struct node *n = nodes_first(j->d); at && n; n = n->hh.next)
-		if (is_candidate(j, n) && compatibility_strands(j->spec, &j->cpu_features, n) &&
+		if (is_candidate(j, n) &&
+		    compatibility_lacks_consent(j->spec, &j->cpu_features, n) &&
 		    compatibility_check(at, n, &j->cpu_features, NULL) == 0)
 			names_add(&names, n);
 	return names;
 }
 
-static bool describe_one_way(const struct job *j, struct err *e)
+static bool describe_other_kinds(const struct job *j, struct err *e)
 {
-	const struct node_names names = find_one_way(j);
+	const struct node_names names = find_other_kinds(j);
 
 	err_set(e, 0,
-		"Balancing does not take it to %s, because it could not come home from a CPU with "
-		"more features (mosixctl migrate does).",
+		"Balancing does not take it to %s, because its results could change on another "
+		"kind "
+		"of CPU (mosixctl migrate does).",
 		names.text);
 	return names.count;
 }
@@ -156,7 +158,7 @@ static bool describe_pull(const struct job *j, struct err *e)
 /* Says which nodes the children of @root leave out because of their CPUs, if any. */
 static void describe_other_cpus(const struct job *root, struct err *e)
 {
-	const struct node_names one_way = find_one_way(root);
+	const struct node_names other_kinds = find_other_kinds(root);
 	struct node_names avoided = {0}, unsuitable;
 	struct err first = {0};
 
@@ -171,11 +173,11 @@ static void describe_other_cpus(const struct job *root, struct err *e)
 		err_set(e, 0,
 			" Its programs can start on %s, but running workers cannot move there. %s",
 			unsuitable.text, first.text);
-	else if (one_way.count)
+	else if (other_kinds.count)
 		err_set(e, 0,
-			" Running workers avoid %s, because they could not come home from a CPU "
-			"with more registers; name it with --on if they need not.",
-			one_way.text);
+			" Running workers avoid %s, because their results could change on another "
+			"kind of CPU; name it with --on to accept that.",
+			other_kinds.text);
 }
 
 static void describe_root(const struct job *root, struct err *e)
@@ -243,7 +245,7 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 	Mosix__Decision *decisions[DECISIONS_KEPT + 1];
 	Mosix__Reply a = MOSIX__REPLY__INIT;
 	const bool is_root = j && j->spec->spread;
-	struct err e, one_way, problem, checkpoint, pull, family, mount, tied[TIED_REASONS_MAX];
+	struct err e, other_kinds, problem, checkpoint, pull, family, mount, tied[TIED_REASONS_MAX];
 	const size_t tied_count = is_root ? tied_workers_describe(j, tied) : 0;
 	bool stranded;
 
@@ -268,8 +270,8 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 	stranded = j && !is_root && is_stranded(j, &e);
 	if (stranded || (j && !is_root && describe_unsuitable(j, &e)))
 		reasons[a.n_reasons++] = e.text;
-	if (j && !is_root && describe_one_way(j, &one_way))
-		reasons[a.n_reasons++] = one_way.text;
+	if (j && !is_root && describe_other_kinds(j, &other_kinds))
+		reasons[a.n_reasons++] = other_kinds.text;
 	for (size_t i = 0; !is_root && i < m->n_reasons; i++)
 		reasons[a.n_reasons++] = m->reasons[i];
 	if (j && j->move.problem) {

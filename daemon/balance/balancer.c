@@ -227,7 +227,7 @@ int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *
 			   node_is_reachable(nodes_find(d, a->to)) ? clock_usec() - a->since_usec
 								   : 0,
 			   m->text);
-	if (c && m->cause == CAUSE_NO_WAY_BACK)
+	if (c && m->cause == CAUSE_OTHER_CPU)
 		c->stuck.home_refusals++;
 	else if (c && m->cause == CAUSE_REGISTERS)
 		c->stuck.register_refusals++;

@@ -7,6 +7,7 @@
 #include "common/job_id.h"
 #include "daemon/balance/balancer_priv.h"
 #include "daemon/base/mosixd.h"
+#include "daemon/cluster/compatibility.h"
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies.h"
@@ -25,7 +26,7 @@ static const char *const reason_texts[] = {
 	[BALANCE_WHY_ALLOWED] = "not among its nodes (mosix-run --on)",
 	[BALANCE_WHY_MEMORY] = "has too little memory for it",
 	[BALANCE_WHY_REFUSED] = "refused it a moment ago",
-	[BALANCE_WHY_CPU] = "its CPU lacks features that the job may use, or has other registers",
+	[BALANCE_WHY_CPU] = "has another kind of CPU; mosixctl migrate may still take it there",
 };
 
 struct sentence {
@@ -72,11 +73,14 @@ static const char *refusal_reason(struct mosixd *d, const struct balance_view *v
 				  const struct job_facts *j, const struct node *n)
 {
 	const struct node_facts *f = facts_of(v, n->number);
+	const struct cpu own = cpu_of_node(d->own_info);
 	enum balance_why why;
 
 	if (!f)
 		return node_is_reachable(n) ? "has not reported its load yet" : "cannot be reached";
 	why = balance_why_stays(d->balancer->policy, v, j, f);
+	if (why == BALANCE_WHY_REFUSED && compatibility_is_other_kind(&own, n))
+		why = BALANCE_WHY_CPU;
 	return why == BALANCE_WHY_NONE ? NULL : reason_texts[why];
 }
 

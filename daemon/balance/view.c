@@ -258,24 +258,16 @@ static bool has_new_criu(const struct node *n, const struct node_facts *node)
 	return node_info(n) && node_info(n)->criu_problem && !(node->flags & NODE_NO_MOVES);
 }
 
-static bool must_leave(const struct copy *c)
-{
-	return c->d->admin.drain ||
-	       (jobid_home(c->key.job) != c->d->config.self &&
-		(admin_must_expel(c->d) || sample_facts(c->d)->flags & NODE_OWNER_BUSY));
-}
-
-/* Most reasons for such a refusal last, and each try may stop the job. A drain tries anew. */
-static bool avoids_registers(struct mosixd *d, uint64_t job, const struct node *n)
+/* Most reasons for such a refusal last, and each try may stop the job. */
+static bool avoids_cpu(struct mosixd *d, uint64_t job, const struct node *n)
 {
 	const struct cpu own = cpu_of_node(d->own_info);
 
-	if (!compatibility_changes_registers(&own, n))
+	if (!compatibility_is_other_kind(&own, n))
 		return false;
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
-		if (c->key.job == job &&
-		    (c->stuck.register_refusals >= REGISTER_REFUSALS_MAX ||
-		     (c->stuck.home_refusals >= REGISTER_REFUSALS_MAX && !must_leave(c))))
+		if (c->key.job == job && (c->stuck.register_refusals >= REGISTER_REFUSALS_MAX ||
+					  c->stuck.home_refusals >= REGISTER_REFUSALS_MAX))
 			return true;
 	return false;
 }
@@ -292,7 +284,7 @@ static bool can_run_on(void *arg, const struct job_facts *job, const struct node
 	/* Age 0 marks a job that is about to start (balance.h): it relies on no CPU feature yet. */
 	if (job->age_ms == 0)
 		return true;
-	if (avoids_registers(d, job->job, n))
+	if (avoids_cpu(d, job->job, n))
 		return false;
 	if (n && node_info(n) && !has_new_criu(n, node))
 		return compatibility_check(nodes_find(d, d->config.self), n, NULL, NULL) == 0;

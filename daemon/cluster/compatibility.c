@@ -77,15 +77,20 @@ bool compatibility_changes_registers(const struct cpu *cpu, const struct node *t
 	return !cpu_has_same_registers(cpu, &there);
 }
 
-bool compatibility_strands(const Mosix__JobSpec *s, const struct cpu *cpu, const struct node *to)
+bool compatibility_is_other_kind(const struct cpu *cpu, const struct node *to)
 {
-	struct cpu home, there;
+	struct cpu there;
 
-	if (!compatibility_changes_registers(cpu, to) || s->n_allowed || to->d->config.conf.any_cpu)
+	if (!to || !node_info(to) || !cpu->flag_count)
 		return false;
-	home = cpu_of_node(to->d->own_info);
 	there = cpu_of_node(node_info(to));
-	return cpu_is_suitable(cpu, &home, "", NULL) && !cpu_is_suitable(&there, &home, "", NULL);
+	return !cpu_has_same_registers(cpu, &there) || !cpu_knows_maker(cpu, &there);
+}
+
+bool compatibility_lacks_consent(const Mosix__JobSpec *s, const struct cpu *cpu,
+				 const struct node *to)
+{
+	return compatibility_is_other_kind(cpu, to) && !s->n_allowed && !to->d->config.conf.any_cpu;
 }
 
 static size_t list_missing(const Mosix__NodeInfo *from, const Mosix__NodeInfo *to,

@@ -27,11 +27,11 @@ int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to
 
 /* True if @to is known to save other registers than @cpu. It may refuse such a job. */
 bool compatibility_changes_registers(const struct cpu *cpu, const struct node *to);
-/*
- * True if the job of this home could then no longer come home, although it can now, and neither its
- * user nor the administrator has agreed to that.
- */
-bool compatibility_strands(const Mosix__JobSpec *s, const struct cpu *cpu, const struct node *to);
+/* True for such a node, and for one of another maker. The job's results may differ there. */
+bool compatibility_is_other_kind(const struct cpu *cpu, const struct node *to);
+/* True for a node of another kind, unless the job's user or this home has agreed to those. */
+bool compatibility_lacks_consent(const Mosix__JobSpec *s, const struct cpu *cpu,
+				 const struct node *to);
 
 /* Returns the hash of this node's CPU features, which is never 0 (unknown). */
 uint32_t compatibility_own_class(const struct mosixd *d);

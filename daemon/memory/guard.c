@@ -151,7 +151,7 @@ static uint32_t largest_elsewhere_mib(const struct copy *c)
 		    !(f.flags & (NODE_NO_GUESTS | NODE_DRAINING)) &&
 		    f.classes >> c->need.job_class & 1 && is_allowed_on(c, n->number) &&
 		    compatibility_check(self, n, NULL, NULL) == 0 &&
-		    !compatibility_changes_registers(&own, n))
+		    !compatibility_is_other_kind(&own, n))
 			most = f.mem_total;
 	return most;
 }

@@ -13,7 +13,6 @@
 #include "common/job_id.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/compatibility.h"
-#include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/decision.h"
 #include "daemon/home/jobs.h"
@@ -54,41 +53,6 @@ static bool must_leave(const Mosix__MoveRequest *m)
 	return m->decision->reason == BALANCE_DRAIN || m->decision->reason == BALANCE_OWNER;
 }
 
-/* True if @n could take the job of @m, and it could come home from there. */
-static bool is_safe_place(const struct job *j, const Mosix__MoveRequest *m, const struct node *n)
-{
-	const uint32_t closed = NODE_DRAINING | NODE_NO_MOVES | (n->self ? 0 : NODE_NO_GUESTS);
-	const struct node *at = nodes_find(j->d, j->copy.node);
-	struct node_facts facts;
-
-	return at && n != at && node_is_reachable(n) && job_spec_allows(j->spec, n->number) &&
-	       gossip_io_facts(n, &facts) && !(facts.flags & closed) &&
-	       (n->self || facts.classes >> j->spec->job_class & 1) &&
-	       job_spec_check_node(j->spec, n, NULL) == 0 && facts.mem_free >= m->memory >> 20 &&
-	       compatibility_check(at, n, &j->cpu_features, NULL) == 0 &&
-	       !compatibility_strands(j->spec, &j->cpu_features, n);
-}
-
-/*
- * A job may need its home at any time (doc/tether.md), so it goes without a way back only as a last
- * resort. The child of a family needs it too often even for that.
- */
-static int check_way_back(const struct job *j, const Mosix__MoveRequest *m, struct err *e)
-{
-	bool may_stay = !must_leave(m) || j->spec->automatic || j->spec->same_cpu;
-
-	if (!compatibility_strands(j->spec, &j->cpu_features, nodes_find(j->d, m->decision->to)))
-		return 0;
-	for (const struct node *n = nodes_first(j->d); n && !may_stay; n = n->hh.next)
-		may_stay = is_safe_place(j, m, n);
-	if (!may_stay)
-		return 0;
-	return err_because(e, -ENOTSUP, CAUSE_NO_WAY_BACK,
-			   "it could not come home from the CPU of %s: move it with mosixctl "
-			   "migrate, or " CPU_OWN_KIND,
-			   node_title(j->d, m->decision->to));
-}
-
 static int check_move_request(const struct job *j, uint32_t from, const Mosix__MoveRequest *m,
 			      struct err *e)
 {
@@ -98,8 +62,14 @@ static int check_move_request(const struct job *j, uint32_t from, const Mosix__M
 		return err_set(e, -EBUSY, "Its previous move has not finished yet");
 	if (!job_spec_allows(j->spec, m->decision->to))
 		return err_set(e, -EPERM, "It is not allowed to run there (mosix-run --on)");
+	if (compatibility_lacks_consent(j->spec, &j->cpu_features,
+					nodes_find(j->d, m->decision->to)))
+		return err_because(e, -ENOTSUP, CAUSE_OTHER_CPU,
+				   "its results could change on the CPU of %s: allow that with "
+				   "mosixctl migrate or mosix-run --on, or " CPU_OWN_KIND,
+				   node_title(j->d, m->decision->to));
 	if (must_leave(m))
-		return check_way_back(j, m, e);
+		return 0;
 	if (ASK(j->d, is_wanted_home, j))
 		return err_set(e, -EBUSY, "Its user is bringing it home");
 	if (job_is_frozen(j, LIFE_FROZEN_BY_USER) && m->decision->reason != BALANCE_MEMORY)
@@ -107,7 +77,7 @@ static int check_move_request(const struct job *j, uint32_t from, const Mosix__M
 	if (j->d->admin.stay)
 		return err_set(e, -EPERM,
 			       "Its home does not let jobs move automatically (mosixctl stay)");
-	return check_way_back(j, m, e);
+	return 0;
 }
 
 static int start_requested_move(struct job *j, uint32_t from, const Mosix__MoveRequest *m,

@@ -2,7 +2,7 @@
 # Checks moves between CPUs with different registers. n2 has the real CPU, and the other nodes pretend to have only
 # those of AVX; the real one may add just the register of protection keys.
 # it/machines has real differences.
-# everyday: a job moves or is restored to a CPU with more registers, or is refused and runs on; no release mixes them up
+# everyday: a job moves or is restored to a CPU with more registers, or is refused and runs on; other makers need consent
 # campaign: parking, recovery and splits reach such a CPU; balancing avoids it
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -68,7 +68,7 @@ try "nodes and check say which nodes can exchange jobs" kinds_shown
 moves_up() {
 	started plain -n n1
 	wait_for 20 alice mosixctl checkpoint "$job" saved
-	assert_match "$(alice mosixctl explain "$job")" 'Balancing does not take it to n2, because it could not come home'
+	assert_match "$(alice mosixctl explain "$job")" 'Balancing does not take it to n2, because its results could change'
 	restart n1 # the journal must know that the job can be adapted
 	assert_match "$(wait_for 20 alice sh -c "mosixctl migrate --trace $job n2 >trace" && alice cat trace)" 'adapted to this CPU'
 	refused 'n3 \(lacks\|does not save\)' alice mosixctl migrate "$job" n3
@@ -155,7 +155,7 @@ worker_splits() {
 	)" away
 	job=$(alice mosix-run -d -o /dev/null --spread sleep 1000)
 	wait_for 20 alice sh -c "mosixctl explain $job | grep -e 'Its processes avoid n2, because its CPU' \
-		-e 'Running workers avoid n2, because they could not come home'"
+		-e 'Running workers avoid n2, because their results could change'"
 	alice mosixctl kill "$job"
 }
 ! campaign || try "a worker is split off to it if its user names it, and explain says why others stay" worker_splits
@@ -219,7 +219,7 @@ child_finds_its_kind() {
 }
 ! campaign || try "a child is restored on another node of its kind" child_finds_its_kind
 
-refusals_of() { lab sh n1 journalctl -u mosixd | grep -c "Job $1 did not move to n2: it could not come home"; }
+refusals_of() { lab sh n1 journalctl -u mosixd | grep -c "Job $1 did not move to n2: its results could change"; }
 has_three_refusals() { [ "$(refusals_of "$job")" = 3 ]; }
 is_on() { assert_match "$(alice mosixctl explain "$job")" "Now it stays on $1"; }
 balanced() {
@@ -237,10 +237,30 @@ balanced() {
 	alice mosixctl kill "${jobs[@]:1}"
 	each_node_up mosixctl balance off
 	is_on n1
-	lab sh n1 timeout 100 mosixctl drain
-	is_on n2
+	fails lab sh n1 timeout 5 mosixctl drain
+	is_on n1
 	lab sh n1 mosixctl undrain
 	each_node_up mosixctl unblock
 	alice mosixctl kill "$job"
 }
-! campaign || try "balancing takes no job where it could not come home from, but a drain does" balanced
+! campaign || try "neither balancing nor a drain takes a job there" balanced
+
+# n3 is drained, and only n4 takes guests.
+other_maker() {
+	local agreed
+	test_number node/other-maker 1 n4
+	restart n4
+	lab sh n2 mosixctl block
+	started plain -n n3 --on n3,n4
+	agreed=$job
+	job=$(alice mosix-run -d -o /dev/null -n n3 sleep 1000)
+	lab sh n1 timeout 100 mosixctl drain
+	wait_for 20 lab sh n3 sh -c "timeout 1 mosixctl drain 2>&1 | grep 'job $job stays.*n4 (has another kind of CPU'"
+	is_on n3
+	moved n4
+	alice mosixctl kill "$job"
+	job=$agreed
+	wait_for 60 alice sh -c "mosixctl ps | grep '^ *$job .* n4 '"
+	ends_well 4
+}
+try "a job goes to the CPU of another maker only if its user has named that node" other_maker

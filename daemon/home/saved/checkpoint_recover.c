@@ -306,7 +306,8 @@ static bool can_restore_on(const struct node *n, const struct job *j, bool may_a
 {
 	const struct node *last = nodes_find(j->d, j->copy.node);
 
-	if (!may_adapt && compatibility_changes_registers(&j->cpu_features, n))
+	if (compatibility_lacks_consent(j->spec, &j->cpu_features, n) ||
+	    (!may_adapt && compatibility_changes_registers(&j->cpu_features, n)))
 		return false;
 	return n && node_is_linked(n) && checkpoint_check_node(n, NULL) == 0 &&
 	       job_spec_check_node(j->spec, n, NULL) == 0 &&

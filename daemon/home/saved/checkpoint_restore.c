@@ -384,7 +384,7 @@ static int check_node(const struct node *n, const Mosix__CheckpointHead *head, s
 
 /*
  * A job that was saved at home may have ties there, such as clients, which only a move looks for.
- * A CPU with other registers may refuse the job, or keep it from home.
+ * A CPU of another kind may refuse the job, or change its results.
  */
 static bool is_better_at_home(const struct job *j, const Mosix__JobStart *m,
 			      const Mosix__CheckpointHead *head)
@@ -399,7 +399,7 @@ static bool is_better_at_home(const struct job *j, const Mosix__JobStart *m,
 	    !j->spec->queue)
 		return true;
 	saved = cpu_of_node(head->node);
-	return compatibility_changes_registers(&saved, nodes_find(j->d, j->copy.node));
+	return compatibility_is_other_kind(&saved, nodes_find(j->d, j->copy.node));
 }
 
 static const struct node *assign_to_home(struct job *j)

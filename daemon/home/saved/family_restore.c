@@ -128,7 +128,7 @@ static bool can_take(const struct restore *r, const Mosix__JobSpec *s, const str
 {
 	const struct cpu saved = cpu_of_node(r->cpu);
 
-	return is_open_for(n, s, r->cpu) && !compatibility_strands(s, &saved, n) &&
+	return is_open_for(n, s, r->cpu) && !compatibility_lacks_consent(s, &saved, n) &&
 	       job_spec_check_node(s, n, NULL) == 0;
 }
 

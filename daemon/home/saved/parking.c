@@ -154,7 +154,7 @@ bool job_can_resume_on(const struct job *j, const struct node *n)
 	/* Only the job's user may try those. */
 	if (!n->self && clock_ms() < j->checkpoints.parking->needs_home_until_ms)
 		return false;
-	if (compatibility_strands(j->spec, &j->cpu_features, n) ||
+	if (compatibility_lacks_consent(j->spec, &j->cpu_features, n) ||
 	    (j->keeps_registers && compatibility_changes_registers(&j->cpu_features, n)))
 		return false;
 	return r == 0 || r == -EAGAIN;

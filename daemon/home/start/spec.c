@@ -507,7 +507,6 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	if (s->resident)
 		s->has_lock = s->lock = true;
 	s->has_any_cpu = s->any_cpu = m->any_cpu || (m->node && *m->node);
-	s->has_same_cpu = s->same_cpu = m->same_cpu;
 	if (descriptor_spec_first_real(s) >= 0 &&
 	    socket_get_int(bundle, SOL_SOCKET, SO_DOMAIN) != AF_UNIX)
 		return err_set(e, -EINVAL, "The job's descriptors have not arrived");
