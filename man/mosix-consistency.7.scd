@@ -130,7 +130,7 @@ programs.
 
 A writable mapping shows what other nodes write with *write*(2) only later, or after *fstat*(2) or a lock. Until then,
 storing the value that the mapping already shows has no effect. A job that only reads a mapping comes home if another node
-keeps the file open for writing. It may miss the stores of a program that maps the file only briefly.
+keeps the file open for writing, or writes it again and again. It may miss the stores of a program that maps the file only briefly.
 
 # DATABASES
 

@@ -68,7 +68,8 @@ Each job runs in its own container.
   those in jobs, and gets EPERM for the others.
 - A job comes home to use a device that its user can open there, and stays while it has that open. A job of the queue
   has only null, zero, full, random, urandom, tty, fuse and its terminals, unless it has *-h*, *--gpus* or *--resident*.
-- The system log (_/dev/log_) is that of home. Its lines have the job's user, but the PID of a helper.
+- The system log (_/dev/log_) is that of home. Its lines have the job's user, but the PID of a helper, and
+  the unit _mosix-jobs.service_. A restart of home's *mosixd*(8) may repeat the latest ones.
 - _/dev/shm_ and System V IPC are those of home. A job comes home to use System V IPC; if it cannot, the call fails with
   ENOSYS. Some jobs have their own; see *--own-shm* and *--own-ipc* in *mosix-run*(1).
 - _/run_ is the job's own, so the job cannot reach the daemons whose sockets lie there. _/run/lock_ and
@@ -234,7 +235,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 [[ *If the job*
 :< *Then*
 |  Uses a device while it is away
-:  The device is missing if home has got it after the job's start, or if the job has *--lock* or *--no-tether*. Use *-h*.
+:  The device is missing if home has got it after the job's start, or if the job has *--lock* or *--no-tether*. A listing
+   of _/dev_ shows it as a regular file. Use *-h*.
 |  Uses a socket for other datagrams that it has connected to a name server on loopback
 :  Away, they fail with ENETUNREACH.
 |  Resizes two adjacent mappings with one *mremap*(2)
@@ -304,8 +306,8 @@ On a CPU of another maker or with other registers, a job's results may change:
   AMX. A coroutine may lack that room, and a static program still gets the old _\_SC\_MINSIGSTKSZ_. A signal handler that
   has switched stacks may return with wrong vector registers.
 
-So only *mosixctl migrate* takes a job to such a CPU; balancing, a drain and a recovery do not. MOSIX then adapts the job, but
-refuses programs that handle registers themselves, such as Wine, .NET or sanitizers.
+So no job moves by itself to such a CPU, except to its home. A drain, a returning owner or a recovery may have to wait for that
+reason. *mosixctl migrate* does take a job there. MOSIX then adapts the job, but refuses programs that handle registers themselves, such as Wine, .NET or sanitizers.
 
 A program may be built for home's CPU, so a job starts only on nodes with all of home's instructions. There are two
 exceptions: none of those nodes is large enough, or home is drained and none of them can take the job. Processes that

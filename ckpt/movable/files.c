@@ -17,6 +17,7 @@
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/cpu_mask.h"
 
@@ -114,6 +115,9 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 		look_report(l, RESOURCE_DEVICE, h, NULL);
 	else if (!is_terminal(&st) && !is_on_own_mount(l, &st) && !is_left_to_deputy(l->job, h))
 		look_report(l, RESOURCE_FOREIGN_MOUNT, h, NULL);
+	else if (!S_ISCHR(st.stx_mode) && has_prefix(name, "/dev/") &&
+		 !path_is_within(name, "/dev/shm") && !path_is_within(name, "/dev/pts"))
+		look_report(l, RESOURCE_DEVICE, h, NULL);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)
 		look_report(l, RESOURCE_LARGE_DELETED, h, NULL);
 	else if (S_ISDIR(st.stx_mode) && !st.stx_nlink && strstr(name, PROC_DELETED))

@@ -174,6 +174,12 @@ const char *jobs_cgroup_path(void)
 	return jobs.path;
 }
 
+bool jobs_cgroup_find_anchor(char *ret, size_t size)
+{
+	snprintf(ret, size, "%s", cgroup_below(jobs.top.unit, "main").s);
+	return is_at_top() && access(ret, F_OK) == 0;
+}
+
 const char *jobs_cgroup_rest(const char *name)
 {
 	return cgroup_rest_of_job(name, jobs.place->unit_name);

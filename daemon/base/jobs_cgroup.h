@@ -10,6 +10,7 @@
 #ifndef MOSIX_DAEMON_BASE_JOBS_CGROUP_H
 #define MOSIX_DAEMON_BASE_JOBS_CGROUP_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 #include "common/err.h"
@@ -30,6 +31,8 @@ int jobs_cgroup_prepare(bool is_unused, struct err *e);
 
 /* The text changes when the group moves, but the pointer stays valid. */
 const char *jobs_cgroup_path(void);
+/* Writes the path of the group in which mosix-jobs.service runs. Returns false if it does not. */
+bool jobs_cgroup_find_anchor(char *ret, size_t size);
 /* Returns the rest of a process's cgroup @name after "jobs/", or NULL if it is not in a job. */
 const char *jobs_cgroup_rest(const char *name);
 /* True if each copy is to have its own memory cgroup. */

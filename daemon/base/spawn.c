@@ -13,6 +13,7 @@
 #include "common/fd.h"
 #include "common/system/launch.h"
 #include "common/system/proc.h"
+#include "daemon/base/jobs_cgroup.h"
 #include "daemon/base/mosixd.h"
 
 static_assert(1 + SPAWN_MORE_MAX <= LAUNCH_FDS_MAX, "all descriptors fit");
@@ -25,7 +26,8 @@ int spawn_process(const struct mosixd *d, struct process *ret, const struct spaw
 	int fd = -1;
 	pid_t pid;
 
-	snprintf(cgroup, sizeof(cgroup), "%s/guests", d->cgroup);
+	if (!s->logs_for_jobs || !jobs_cgroup_find_anchor(cgroup, sizeof(cgroup)))
+		snprintf(cgroup, sizeof(cgroup), "%s/guests", d->cgroup);
 	for (size_t i = 0; s->fd >= 0 && i < s->extra_fd_count; i++)
 		l.fds[l.fd_count++] = s->extra_fds[i];
 	pid = launch_program(&l, &fd);

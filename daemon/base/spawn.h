@@ -17,6 +17,8 @@ struct spawn {
 	/* Further descriptors, which become 4 and up (borrowed). Ignored without fd. */
 	const int *extra_fds;
 	size_t extra_fd_count;
+	bool logs_for_jobs; /* it runs in their unit, because the journal limits the lines of each
+			     */
 };
 
 /* Starts the program in the cgroup "guests". Returns 0 or a negative errno. */

@@ -90,7 +90,8 @@ bool compatibility_is_other_kind(const struct cpu *cpu, const struct node *to)
 bool compatibility_lacks_consent(const Mosix__JobSpec *s, const struct cpu *cpu,
 				 const struct node *to)
 {
-	return compatibility_is_other_kind(cpu, to) && !s->n_allowed && !to->d->config.conf.any_cpu;
+	return compatibility_is_other_kind(cpu, to) && !to->self && !s->any_kind && !s->n_allowed &&
+	       !to->d->config.conf.any_cpu;
 }
 
 static size_t list_missing(const Mosix__NodeInfo *from, const Mosix__NodeInfo *to,

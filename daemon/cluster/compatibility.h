@@ -29,7 +29,7 @@ int compatibility_check_saved(const Mosix__NodeInfo *from, const struct node *to
 bool compatibility_changes_registers(const struct cpu *cpu, const struct node *to);
 /* True for such a node, and for one of another maker. The job's results may differ there. */
 bool compatibility_is_other_kind(const struct cpu *cpu, const struct node *to);
-/* True for a node of another kind, unless the job's user or this home has agreed to those. */
+/* True for such a node, unless it is this home, or the job's user or home has agreed to those. */
 bool compatibility_lacks_consent(const Mosix__JobSpec *s, const struct cpu *cpu,
 				 const struct node *to);
 

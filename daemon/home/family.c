@@ -106,6 +106,7 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 		s->keep_files = root->keep_files;
 		s->home_dev &= root->home_dev;
 	}
+	s->has_any_kind = s->any_kind = s->any_kind || root->any_kind;
 	s->has_any_cpu = s->any_cpu = s->any_cpu || root->any_cpu;
 	s->has_renumber_files = s->renumber_files = s->renumber_files || root->renumber_files;
 	s->home_numbers = s->home_numbers && root->home_numbers;

@@ -116,7 +116,8 @@ static int helper_start(struct helper *h, const Mosix__JobSpec *s)
 	h->user = job_spec_copy_user(s);
 	if (!h->user)
 		return -ENOMEM;
-	fd = spawn_connected(h->d, &h->process, (struct spawn){.argv = argv});
+	fd = spawn_connected(h->d, &h->process,
+			     (struct spawn){.argv = argv, .logs_for_jobs = true});
 	if (fd < 0)
 		return fd;
 	r = local_conn_new(&h->conn, h->d, fd, QUEUE_MAX, &ops, h);

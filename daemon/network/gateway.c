@@ -120,7 +120,7 @@ static int spawn_gateway(struct mosixd *d)
 	static const char *const argv[] = {LIBEXECDIR "/mosix-gateway", NULL};
 	_cleanup_fd_ int config = write_config(d);
 	struct network *n = d->network;
-	const struct spawn s = {argv, config, &n->gateway_error_fd, 1};
+	const struct spawn s = {argv, config, &n->gateway_error_fd, 1, false};
 
 	if (config < 0)
 		return config;

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -29,26 +30,48 @@ static int open_dev(const struct container *c)
 	return open_resolved(AT_FDCWD, path, O_PATH | O_DIRECTORY, 0);
 }
 
-/* The name comes from a peer, and some links in @dev lead into our own /proc. */
-static int add_stand_in(int dev, char *path)
+/*
+ * Makes and opens the folder of @path, and leaves its last name in @ret. The path comes from a
+ * peer, and some links in @dev lead into our own /proc.
+ */
+static int open_folder(int dev, const char *path, char ret[NAME_MAX])
 {
-	const struct timespec times[2] = {{KEPT_ATIME_SECONDS, KEY_OF_DEVICE}};
 	_cleanup_fd_ int dir = fcntl(dev, F_DUPFD_CLOEXEC, 0);
-	const char *name = strsep(&path, "/");
 
-	for (; dir >= 0 && path; name = strsep(&path, "/")) {
-		_cleanup_fd_ int above = dir;
+	for (;; path += strlen(ret) + 1) {
+		_cleanup_fd_ int above = -1;
 
-		dir = mkdirat(above, name, 0) == 0 && fchmodat(above, name, 0755, 0) < 0
+		snprintf(ret, NAME_MAX, "%.*s", (int)strcspn(path, "/"), path);
+		if (dir < 0 || path[strlen(ret)] != '/')
+			return steal_fd(&dir);
+		above = dir;
+		dir = mkdirat(above, ret, 0) == 0 && fchmodat(above, ret, 0755, 0) < 0
 			      ? -errno
-			      : open_resolved(above, name, O_PATH | O_DIRECTORY,
+			      : open_resolved(above, ret, O_PATH | O_DIRECTORY,
 					      RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS);
 	}
+}
+
+/* Returns -1 on a node that allows no leases. */
+static int make_file(int dev)
+{
+	const struct timespec times[2] = {{KEPT_ATIME_SECONDS, KEY_OF_DEVICE}};
+	_cleanup_fd_ int fd = openat(dev, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0);
+
+	if (fd < 0 || fchmod(fd, 0666) < 0 || futimens(fd, times) < 0 ||
+	    fcntl(fd, F_SETSIG, SIGCHLD) < 0 || fcntl(fd, F_SETLEASE, F_WRLCK) < 0)
+		return -1;
+	return steal_fd(&fd);
+}
+
+static int add_stand_in(int dev, const char *path, int file)
+{
+	char name[NAME_MAX];
+	_cleanup_fd_ int dir = open_folder(dev, path, name);
+
 	if (dir < 0)
 		return dir;
-	if (mkfifoat(dir, name, 0) < 0)
-		return errno == EEXIST ? 0 : -errno;
-	return fchmodat(dir, name, 0666, 0) < 0 || utimensat(dir, name, times, 0) < 0 ? -errno : 0;
+	return linkat(file, "", dir, name, AT_EMPTY_PATH) < 0 && errno != EEXIST ? -errno : 0;
 }
 
 static int add_link(int dev, const char *name)
@@ -60,35 +83,59 @@ static int add_link(int dev, const char *name)
 	return utimensat(dev, name, never, AT_SYMLINK_NOFOLLOW) < 0 ? -errno : 0;
 }
 
-int device_stand_ins_add(const struct container *c, const Mosix__JobSpec *spec, bool at_home,
-			 struct err *e)
+/* Returns the path after @former, or the first one for NULL. Returns NULL at the end. */
+static const char *next_device(const Mosix__JobSpec *spec, const char *former)
 {
-	const bool gets_devices = spec->home_dev && spec->tethered && !spec->lock && !spec->cards;
-	const char *names = (const char *)spec->home_devices.data;
+	const char *list = (const char *)spec->home_devices.data;
 	const size_t len = spec->home_devices.len;
-	_cleanup_fd_ int dev = -1;
+	const char *next = former ? former + strlen(former) + 1 : list;
 
-	if (!len || names[len - 1] || (at_home && job_spec_has_home_dev(spec)))
+	return len && !list[len - 1] && next < list + len ? next : nullptr;
+}
+
+int device_stand_ins_add(const struct container *c, const Mosix__JobSpec *spec, bool at_home,
+			 int *ret_lease, struct err *e)
+{
+	_cleanup_fd_ int dev = -1, file = -1;
+
+	if (spec->cards || (at_home && job_spec_has_home_dev(spec)))
 		return 0;
 	dev = open_dev(c);
-	for (const char *name = names; name < names + len; name += strlen(name) + 1) {
-		char path[NAME_MAX];
-		int r = dev;
+	if (spec->home_dev && spec->tethered && !spec->lock)
+		file = make_file(dev);
+	for (const char *path = nullptr; (path = next_device(spec, path));) {
+		int r = 0;
 
-		strlcpy(path, name, sizeof(path));
-		if (r >= 0 && gets_devices)
-			r = add_stand_in(dev, path);
-		else if (r >= 0 && !spec->cards && word_list_has(control_devices, name))
-			r = add_link(dev, name);
+		if (file >= 0)
+			r = add_stand_in(dev, path, file);
+		else if (word_list_has(control_devices, path))
+			r = add_link(dev, path);
 		if (r < 0)
-			return err_sys(e, r, "cannot create the job's /dev/%s", name);
+			return err_sys(e, r, "cannot create the job's /dev/%s", path);
 	}
+	*ret_lease = steal_fd(&file);
 	return 0;
+}
+
+void device_stand_ins_remove(const struct container *c, const Mosix__JobSpec *spec, int lease)
+{
+	_cleanup_fd_ int dev = open_dev(c);
+
+	for (const char *path = nullptr; (path = next_device(spec, path));) {
+		char name[NAME_MAX];
+		_cleanup_fd_ int dir = open_folder(dev, path, name);
+		struct stat st;
+
+		if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode))
+			(void)unlinkat(dir, name, 0);
+	}
+	/* The job may have it open with O_PATH. */
+	(void)futimens(lease, nullptr);
 }
 
 bool device_stand_in_is(const struct stat *st)
 {
-	return S_ISFIFO(st->st_mode) && st->st_atim.tv_sec == KEPT_ATIME_SECONDS;
+	return st->st_atim.tv_sec == KEPT_ATIME_SECONDS && st->st_atim.tv_nsec == KEY_OF_DEVICE;
 }
 
 const char *device_stand_ins_take_warning(const struct container *c)

@@ -276,8 +276,7 @@ int guest_build_container(struct guest *g, struct err *e)
 	if (r >= 0)
 		r = copy_container_build(&g->copy.container, &g->copy, g->assignment, e);
 	if (r >= 0)
-		r = device_stand_ins_add(&g->copy.container, g->copy.spec,
-					 job_copy_is_at_home(&g->copy), e);
+		r = tether_add_devices(g->tether, e);
 	if (r >= 0)
 		r = system_log_listen(&g->copy, g->daemon, e);
 	if (r >= 0)

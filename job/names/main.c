@@ -5,6 +5,7 @@
  * a slow one delays no other. The process ends when mosixd closes descriptor 3.
  */
 #include <argp.h>
+#include <errno.h>
 #include <grp.h>
 #include <poll.h>
 #include <pthread.h>
@@ -57,16 +58,31 @@ static bool is_new_batch(const Mosix__NameLookup *m)
 	return true;
 }
 
-static void write_log(const Mosix__NameLookup *m)
+static int connect_log(int type)
 {
 	static const struct sockaddr_un log = {AF_UNIX, CONF_SYSTEM_LOG};
-	_cleanup_fd_ int fd = is_new_batch(m) ? socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
+	_cleanup_fd_ int fd = socket(AF_UNIX, type | SOCK_CLOEXEC, 0);
+
+	return fd < 0 || connect(fd, (const struct sockaddr *)&log, sizeof(log)) < 0
+		       ? -errno
+		       : steal_fd(&fd);
+}
+
+static void write_log(const Mosix__NameLookup *m)
+{
+	_cleanup_fd_ int fd = is_new_batch(m) ? connect_log(SOCK_DGRAM) : -EALREADY;
 	struct unpacker lines = {.data = m->data.data, .len = m->data.len};
+	const bool is_stream = fd == -EPROTOTYPE;
 	size_t len;
 
+	if (is_stream)
+		fd = connect_log(SOCK_STREAM);
 	for (const uint8_t *line;
-	     fd >= 0 && lines.len && (line = unpack_blob(&lines, SIZE_MAX, &len));)
-		(void)sendto(fd, line, len, 0, (const struct sockaddr *)&log, sizeof(log));
+	     fd >= 0 && lines.len && (line = unpack_blob(&lines, SIZE_MAX, &len));) {
+		(void)send(fd, line, len, MSG_NOSIGNAL);
+		if (is_stream)
+			(void)send(fd, "", 1, MSG_NOSIGNAL);
+	}
 }
 
 static void *answer_lookup(void *arg)

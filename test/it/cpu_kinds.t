@@ -251,7 +251,7 @@ other_maker() {
 	test_number node/other-maker 1 n4
 	restart n4
 	lab sh n2 mosixctl block
-	started plain -n n3 --on n3,n4
+	started plain -n n3 --on all
 	agreed=$job
 	job=$(alice mosix-run -d -o /dev/null -n n3 sleep 1000)
 	lab sh n1 timeout 100 mosixctl drain
@@ -263,4 +263,4 @@ other_maker() {
 	wait_for 60 alice sh -c "mosixctl ps | grep '^ *$job .* n4 '"
 	ends_well 4
 }
-try "a job goes to the CPU of another maker only if its user has named that node" other_maker
+try "a job goes to the CPU of another maker only with its user's consent" other_maker

@@ -30,6 +30,7 @@ comes_for() { # COMMAND
 try "a job comes home to open one for reading and writing" comes_for 'exec 3<>/dev/test/open && [ $(head -c 3 <&3 | wc -c) = 3 ]'
 try "... or only for reading, through a link" comes_for 'exec 3</dev/test-link && [ $(head -c 3 <&3 | wc -c) = 3 ]'
 try "... or only for writing" comes_for 'echo lost >/dev/test/open'
+try "... or for both in two processes" comes_for '{ echo lost >/dev/test/open & [ $(head -c 3 /dev/test/open | tr "\0" 0) = 000 ]; }'
 try "... or to look at it" comes_for '[ "$(stat -c "%F %t %T" /dev/test/open)" = "character special file 1 5" ]'
 
 stays_away() {
@@ -55,13 +56,15 @@ in_family() {
 }
 try "the child of a family comes home too" in_family
 
-cannot_come() {
-	gives 'No such device cannot move home' <<-'SH'
-		mosix-run -n n2 bash -c ': >ready; await go; exec 3<>/dev/test/open' 2>said &
-		await ready; mosixctl lock $! >/dev/null; : >go; wait $! || grep -o 'No such device' said; grep -o 'cannot move home' said
+cannot_come() { # COMMAND ERROR
+	gives "$2 cannot move home" <<-SH
+		mosix-run -n n2 bash -c ': >ready; await go; $1 || until ls /dev/test | grep -qx open; do sleep 0.1; done' 2>said &
+		await ready; mosixctl lock \$! >/dev/null; : >go; wait \$!; grep -o '$2' said; grep -o 'cannot move home' said
 	SH
 }
-try "if the job cannot come, the call fails" cannot_come
+try "if the job cannot come, the call fails" cannot_come '(exec 3<>/dev/test/open)' 'No such device'
+try "... also one that waits" cannot_come 'head -c 3 /dev/test/open' 'No such file'
+try "... and one that only looks" cannot_come 'stat /dev/test/open' 'No such file'
 
 moves_later() {
 	lab sh n1 sh -ec 'rm /dev/ptmx; mknod -m 666 /dev/ptmx c 5 2; mknod -m 666 /dev/test-busy c 1 11'

@@ -34,3 +34,16 @@ sees_writes() { # WAY WRITER BYTES
 try "a mapping shows each brief write of a program at home" sees_writes mmap '' 3
 try "so does sendfile(), also for a large file" sees_writes sendfile '' 3000000
 try "... and the writes of a job on a third node" sees_writes mmap 'mosix-run -n n3' 300000
+
+restless() {
+	assert_eq "$(family <<-'SH'
+		program reader /usr/bin/python3 <<<'import mmap, os
+		table = mmap.mmap(os.open("table", os.O_RDONLY), 0, prot=mmap.PROT_READ)
+		while table[0] and " / fuse" in open("/proc/mounts").read(): pass
+		os.system("where; : >end")'
+		echo line >table; mosix-run -n n2 reader 2>said &
+		until [ -e end ]; do echo line >>table; sleep 0.1; done; wait
+	SH
+	)" home
+}
+try "a job comes home if brief writes cost it its pages again and again" restless

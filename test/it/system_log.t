@@ -13,7 +13,7 @@ on_exit "lab sh n1 sh -c 'systemctl stop test-log; rm -rf /run/test-log /srv/log
 
 to_journal() {
 	gives '' <<<'mosix-run -n n2 python3 -c "import syslog; syslog.syslog(\"a line from away\")"'
-	wait_for 10 lab sh n1 sh -c 'journalctl -q -o cat _UID=$(id -u alice) | grep -x "a line from away"'
+	wait_for 10 lab sh n1 sh -c 'journalctl -q -o cat _SYSTEMD_UNIT=mosix-jobs.service _UID=$(id -u alice) | grep -x "a line from away"'
 }
 try "syslog() on another node reaches home's journal" to_journal
 

@@ -506,6 +506,7 @@ int job_spec_inherit(Mosix__JobStart *m, int bundle, struct err *e)
 	s->user_placed = (m->node && *m->node) || s->n_allowed || s->resident;
 	if (s->resident)
 		s->has_lock = s->lock = true;
+	s->has_any_kind = s->any_kind = m->any_cpu;
 	s->has_any_cpu = s->any_cpu = m->any_cpu || (m->node && *m->node);
 	if (descriptor_spec_first_real(s) >= 0 &&
 	    socket_get_int(bundle, SOL_SOCKET, SO_DOMAIN) != AF_UNIX)

@@ -38,17 +38,15 @@ static int check_thread(void *arg, pid_t pid, pid_t tid)
 	struct pipe_waiter *w = arg;
 	char path[NAME_SHOWN + 1];
 	pid_t inner = 0;
-	bool is_device;
 
 	if (!waits_for_partner(tid))
 		return false;
 	read_path(tid, path);
 	if ((!w->shares_shm && path_is_within(path, "/dev/shm")) || proc_ns_pid(tid, &inner) < 0)
 		return false;
-	is_device = path_is_within(path, "/dev") && !path_is_within(path, "/dev/shm");
 	w->tid = tid;
-	snprintf(w->text, sizeof(w->text), "process %d waits at the %s %s", (int)inner,
-		 is_device ? "device" : "named pipe", path);
+	snprintf(w->text, sizeof(w->text), "process %d waits at the named pipe %s", (int)inner,
+		 path);
 	return true;
 }
 

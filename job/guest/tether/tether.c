@@ -29,6 +29,7 @@
 #include "job/guest/tether/claims.h"
 #include "job/guest/tether/copy_filter.h"
 #include "job/guest/tether/deputy_calls.h"
+#include "job/guest/tether/device_opens.h"
 #include "job/guest/tether/directory_locks.h"
 #include "job/guest/tether/errand.h"
 #include "job/guest/tether/filter.h"
@@ -138,7 +139,8 @@ static void decline(struct tether *t, struct call *c)
 	if (c->verdict.meets_stranger)
 		(void)call_queue_answer(&t->queue, c, c->verdict.result, 0);
 	else if (c->verdict.cause == PULL_DEVICE)
-		(void)call_queue_answer(&t->queue, c, -ENODEV, 0);
+		(void)call_queue_answer(&t->queue, c,
+					stat_shim_serves(c->what.number) ? -ESTALE : -ENODEV, 0);
 	else if (c->what.number == CALL_32BIT)
 		kill_32bit(t, c);
 	else if (tether_is_ipc_call(c->what.number))
@@ -421,6 +423,9 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 	struct call *c = call_queue_find(&t->queue, m->call);
 
 	pulls_note_declined(&t->pulls, m);
+	/* After ESTALE, the stat shim makes its call again. */
+	if (m->cause == PULL_DEVICE)
+		device_opens_fail();
 	t->input.stays |= m->cause == PULL_SHARED_PIPE;
 	if (c && c->verdict.kind == VERDICT_PULL && c->verdict.cause == PULL_SERVER && m->stays &&
 	    !c->verdict.must_wait && !c->verdict.fallback)
@@ -695,6 +700,7 @@ void tether_before_wait(struct tether *t)
 
 	if (!job_copy_is_running(t->copy))
 		return;
+	device_opens_before_wait();
 	if (!errand_is_active(t->errand) && claims_find_sleeper(&t->claims, &sleeper, &claim) &&
 	    errand_can_start(t->errand) && claims_begin(&t->claims, &claim))
 		errand_start_call(t->errand, &sleeper, &claim);
@@ -836,6 +842,11 @@ static void sort_call(struct tether *t, struct call *c)
 static void on_change(void *tether)
 {
 	advance(tether);
+}
+
+int tether_add_devices(const struct tether *t, struct err *e)
+{
+	return device_opens_begin(&t->pulls, e);
 }
 
 void tether_restart_calls(void *tether)

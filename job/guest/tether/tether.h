@@ -19,6 +19,8 @@ struct tether;
 
 struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemon,
 			  struct streams *streams, struct carried *carried);
+/* Call it when the container is built. Returns 0 or a negative errno. */
+int tether_add_devices(const struct tether *t, struct err *e);
 /* Call it after carried_serve() while the job runs. */
 void tether_serve_sockets(struct tether *t);
 /* Call it after streams_take_messages(). */

@@ -8,10 +8,14 @@
 #include <utlist.h>
 
 #include "common/cleanup.h"
+#include "common/clock.h"
 #include "common/mfs/ioctl.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/delegation/object.h"
+
+#define PAUSE_MS 5000
+#define RESTLESS_RECALLS 3
 
 struct page_reader {
 	struct read_file *file;
@@ -19,6 +23,8 @@ struct page_reader {
 	struct mfs_fh node;
 	unsigned int opens;
 	atomic_bool has_pages;
+	unsigned int recalls; /* in a row, without a pause */
+	int64_t recalled_ms;
 	struct page_reader *prev, *next;
 };
 
@@ -88,6 +94,12 @@ void read_pages_note(struct page_reader *r)
 		r->has_pages = true;
 }
 
+bool read_pages_are_restless(const struct page_reader *r)
+{
+	LOCK_SCOPE(&deleg.lock);
+	return r && r->recalls >= RESTLESS_RECALLS && clock_ms() < r->recalled_ms + PAUSE_MS;
+}
+
 void read_pages_end(struct page_reader *r, int fd)
 {
 	if (!r)
@@ -109,6 +121,8 @@ static void recall_readers(const struct read_file *f)
 		    session_uses(r->s, &r->node) & MFS_USE_WRITE)
 			continue;
 		r->has_pages = false;
+		r->recalls = clock_ms() < r->recalled_ms + PAUSE_MS ? r->recalls + 1 : 1;
+		r->recalled_ms = clock_ms();
 		recall_pages(r->s, &r->node);
 	}
 }

@@ -19,6 +19,8 @@ struct page_reader;
 struct page_reader *read_pages_begin(struct session *s, const struct mfs_fh *node, int fd);
 /* Call it before you read for the client. */
 void read_pages_note(struct page_reader *r);
+/* True while the client loses its pages again and again. A mapping is then very slow there. */
+bool read_pages_are_restless(const struct page_reader *r);
 void read_pages_end(struct page_reader *r, int fd);
 
 #endif
