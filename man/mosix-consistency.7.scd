@@ -47,9 +47,8 @@ that no other program has open. Those writes have arrived when the client's *clo
 *Times.* Access times may be out of date. So may the modification time of a file that a process on the server
 changes through a mapping, for up to ten minutes.
 
-*Old data.* A mapping, *sendfile*(2), *splice*(2) and *copy_file_range*(2) show what others write a moment later, but before
-any message of the writer. They may miss it for good if a process on your node has the file open for writing, if the link
-was cut meanwhile, or on a network file system. Call *fstat*(2) first.
+*Old data.* *sendfile*(2), *splice*(2) and *copy_file_range*(2) may miss what others have written since you
+opened the file. Call *fstat*(2) first.
 
 *Zeros.* A reader may get zeros for bytes that another process on the same client is just appending. With
 *read*(2), that happens only if the writer opened the file after the reader, and has not appended for a minute.
@@ -128,9 +127,9 @@ that another node writes too. If it cannot come, a writable *mmap*(2) fails, and
 comes when a program at home maps its file to write, or opens it in _/dev/shm_. MAPPINGS in *mosix-mfs*(8) covers other
 programs.
 
-A writable mapping shows what other nodes write with *write*(2) only later, or after *fstat*(2) or a lock. Until then,
-storing the value that the mapping already shows has no effect. A job that only reads a mapping comes home if another node
-keeps the file open for writing, or writes it again and again. It may miss the stores of a program that maps the file only briefly.
+A mapping shows what other nodes write with *write*(2) only later, or after *fstat*(2) or a lock. Until then,
+storing the value that the mapping already shows has no effect. A job that only reads the mapping comes home for such a
+writer, but may miss a brief one.
 
 # DATABASES
 

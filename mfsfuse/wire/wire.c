@@ -280,7 +280,7 @@ int mfs_parse_name(const char *p, size_t len, char *ret)
 
 int mfs_parse_recall(const struct mfs_hdr *h, const uint8_t *body, char *ret_name)
 {
-	const uint64_t all = MFS_RECALL_NAME | MFS_RECALL_ATTR | MFS_RECALL_ALL | MFS_RECALL_PAGES;
+	const uint64_t all = MFS_RECALL_NAME | MFS_RECALL_ATTR | MFS_RECALL_ALL;
 
 	*ret_name = '\0';
 	if (h->op != MFS_OP_RECALL || !h->a || !h->b || h->b & ~all)

@@ -244,8 +244,6 @@ enum mfs_recall {
 	 */
 	MFS_RECALL_ATTR = 2,
 	MFS_RECALL_ALL = 4, /* every grant for this directory or file */
-	MFS_RECALL_PAGES =
-		8, /* no grant, but what the kernel has of a file that has been written */
 };
 
 enum mfs_flag {

@@ -241,7 +241,6 @@ void deleg_file_closed(struct file *f)
 bool deleg_revoke(struct inode *i, const struct mfs_hdr *h, const char *name)
 {
 	const bool ends_attr = h->b & (MFS_RECALL_ATTR | MFS_RECALL_ALL);
-	const bool ends_pages = ends_attr || h->b & MFS_RECALL_PAGES;
 	const bool has_name = h->b & MFS_RECALL_NAME && name_cache_revoke(i, name);
 
 	if (h->b & MFS_RECALL_ALL)
@@ -251,12 +250,11 @@ bool deleg_revoke(struct inode *i, const struct mfs_hdr *h, const char *name)
 	if (ends_attr) {
 		known_dir_free(i);
 		cached_file_end(i);
-	}
-	if (ends_pages)
 		contents_drop(i);
+	}
 	if (h->b & MFS_RECALL_ALL)
 		i->attrs_listed_until = 0;
-	return ends_pages || has_name;
+	return ends_attr || has_name;
 }
 
 void deleg_forget(struct inode *i)

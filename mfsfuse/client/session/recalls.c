@@ -56,7 +56,7 @@ static bool is_being_written(struct inode *i)
 static bool drops_pages(const struct invalidation *inv)
 {
 	return inode_is_dir(inv->inode) || S_ISLNK(inode_attr(inv->inode).mode) ||
-	       (inv->recall_mask & (MFS_RECALL_ALL | MFS_RECALL_PAGES) && !inv->deleg_lost &&
+	       (inv->recall_mask & MFS_RECALL_ALL && !inv->deleg_lost &&
 		!is_being_written(inv->inode));
 }
 
@@ -70,7 +70,7 @@ static void carry_out(struct invalidation *inv)
 		name_cache_expire(i, inv->name);
 	if (inv->recall_mask & MFS_RECALL_ALL)
 		name_cache_expire_revoked(i);
-	if (inv->recall_mask & (MFS_RECALL_ALL | MFS_RECALL_ATTR | MFS_RECALL_PAGES))
+	if (inv->recall_mask & (MFS_RECALL_ALL | MFS_RECALL_ATTR))
 		kernel_drop(i, drops_pages(inv) ? 0 : -1);
 	if (inv->recall_mask & MFS_RECALL_ALL && inv->number && peer_is_sealed(i->peer))
 		readers_on_recall(i);

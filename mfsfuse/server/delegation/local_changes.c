@@ -112,5 +112,4 @@ static void handle_change_event(const struct change_event *e, void *arg)
 void local_changes_drain(void)
 {
 	change_queue_read(deleg.changes, handle_change_event, NULL);
-	read_pages_drain();
 }

@@ -86,7 +86,7 @@ struct hold {
 struct recall {
 	uint64_t number;
 	struct session *s;
-	struct hold *h; /* NULL: it has none, or that has been freed */
+	struct hold *h; /* NULL: the hold has been freed */
 	struct mutation *m;
 	uint64_t deadline;              /* milliseconds */
 	bool whole_hold;                /* MFS_RECALL_ALL */
@@ -99,8 +99,7 @@ struct deleg {
 	pthread_cond_t cond; /* signals the end of a recall, mutation or write grant */
 	bool is_available;   /* the watch thread runs; or else nothing is delegated */
 	struct change_queue *changes;
-	struct change_queue *writes; /* for read_pages.h */
-	uint64_t age;                /* logical clock: advances with each change and recall */
+	uint64_t age; /* logical clock: advances with each change and recall */
 	struct object *objects, *by_fd;
 	unsigned int files, files_max; /* objects with a descriptor */
 	struct hold *expiring;         /* holds with stat_until, the earliest first */
@@ -163,7 +162,6 @@ void object_add_recent(struct object *o, const char *name);
 /* Makes the waiting barriers look again. */
 void deleg_barrier_wake(void);
 void recall_all(struct hold *h, struct mutation *m);
-void recall_pages(struct session *s, const struct mfs_fh *fh);
 /* Recalls one name of a directory, if it is granted. */
 void recall_name(struct hold *h, const char *name);
 /* Recalls the attributes of a directory whose times a client has set. */
@@ -199,9 +197,6 @@ void local_changes_drain(void);
 uint64_t local_changes_mask(bool dir);
 bool local_changes_watch(struct object *o, int fd);
 void local_changes_unwatch(struct object *o);
-
-/* read_pages.c */
-void read_pages_drain(void);
 
 /* mount_changes.c */
 int mount_changes_start(void);

@@ -52,50 +52,38 @@ static void stop_delegating(struct session *s)
 	session_shut(s);
 }
 
-/* Returns NULL without memory. */
-static struct recall *recall_begin(struct session *s, const struct mfs_fh *fh, uint64_t what,
-				   const char *name)
-{
-	const struct mfs_hdr hdr = {.op = MFS_OP_RECALL, .node = *fh, .a = ++deleg.age, .b = what};
-	struct recall *r = calloc(1, sizeof(*r));
-
-	if (!r) {
-		stop_delegating(s);
-		return NULL;
-	}
-	r->number = hdr.a;
-	r->s = s;
-	r->deadline = (uint64_t)clock_ms() + RECALL_MS;
-	s->recall_count++;
-	DL_APPEND(deleg.recalls, r);
-	DL_APPEND2(s->recalls, r, s_prev, s_next);
-	/*
-	 * Without a connection, the recall stays until the client returns or the deadline passes.
-	 */
-	if (!conn_callback(s, &hdr, name))
-		session_shut(s);
-	return r;
-}
-
 static void recall_send(struct hold *h, uint64_t what, const char *name, struct mutation *m)
 {
-	struct recall *r = recall_begin(h->s, &h->fh, what, name);
+	const struct mfs_hdr hdr = {
+		.op = MFS_OP_RECALL,
+		.node = h->fh,
+		.a = ++deleg.age,
+		.b = what,
+	};
+	struct recall *r = calloc(1, sizeof(*r));
 
 	assert(h->state != HOLD_FENCED);
-	if (!r)
+	if (!r) {
+		stop_delegating(h->s);
 		return;
+	}
+	r->number = hdr.a;
+	r->s = h->s;
 	r->h = h;
 	r->whole_hold = h->state == HOLD_RECALLING;
+	r->deadline = (uint64_t)clock_ms() + RECALL_MS;
 	r->m = m;
 	if (m)
 		m->pending_recalls++;
-	if (++h->pending_recalls > RECALLS_MAX)
+	h->pending_recalls++;
+	h->s->recall_count++;
+	DL_APPEND(deleg.recalls, r);
+	DL_APPEND2(h->s->recalls, r, s_prev, s_next);
+	/*
+	 * Without a connection, the recall stays until the client returns or the deadline passes.
+	 */
+	if (!conn_callback(h->s, &hdr, name) || h->pending_recalls > RECALLS_MAX)
 		session_shut(h->s);
-}
-
-void recall_pages(struct session *s, const struct mfs_fh *fh)
-{
-	(void)recall_begin(s, fh, MFS_RECALL_PAGES, NULL);
 }
 
 void recall_all(struct hold *h, struct mutation *m)

@@ -55,7 +55,6 @@ static void *watch_thread(void *arg)
 		{.fd = change_queue_fd(deleg.changes), .events = POLLIN},
 		{.fd = signals, .events = POLLIN},
 		{.fd = mountinfo, .events = POLLPRI},
-		{.fd = change_queue_fd(deleg.writes), .events = POLLIN},
 	};
 	uint64_t ticked = 0;
 	int ms = TICK_MS;
@@ -108,8 +107,7 @@ static int open_event_sources(void)
 	signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	mountinfo = openat(server.proc, "mountinfo", O_RDONLY | O_CLOEXEC);
 	deleg.changes = change_queue_new(CHANGES_ON_SUBVOLUMES);
-	deleg.writes = change_queue_new(CHANGES_ON_SUBVOLUMES | CHANGES_BY_PROCESS);
-	if (signals < 0 || mountinfo < 0 || !deleg.changes || !deleg.writes)
+	if (signals < 0 || mountinfo < 0 || !deleg.changes)
 		return -errno;
 	return mount_changes_start();
 }
@@ -131,5 +129,4 @@ void deleg_start(void)
 	log_warn("Cannot watch files for changes, so other nodes will not cache them: %s",
 		 strerror(-r));
 	change_queue_free(steal_ptr(deleg.changes));
-	change_queue_free(steal_ptr(deleg.writes));
 }

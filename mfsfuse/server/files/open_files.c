@@ -13,7 +13,6 @@
 #include "mfsfuse/server/base/file_shares.h"
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/delegation/delegations.h"
-#include "mfsfuse/server/delegation/read_pages.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/locks/offers.h"
 #include "mfsfuse/server/session/pins.h"
@@ -29,7 +28,6 @@ static void served_file_free(struct session *s, struct served_file *f)
 		grant_end(s, f);
 	if (f->has_write_gate)
 		behind_ungate(f->fd);
-	read_pages_end(f->reader, f->fd);
 	lock_offer_withdraw(f->fd);
 	if (f->flock_fd != f->fd) {
 		lock_offer_withdraw(f->flock_fd);
@@ -74,8 +72,6 @@ int served_file_add(struct session *s, uint64_t id, const struct mfs_fh *node,
 	f->appends = (n->flags & O_ACCMODE) != O_RDONLY && fcntl(n->fd, F_GETFL) & O_APPEND;
 	if (!n->writer)
 		f->program = program_use_new(s, node, n->fd, f->is_remote);
-	if (!n->writer && S_ISREG(st.stx_mode) && !f->is_remote)
-		f->reader = read_pages_begin(s, node, n->fd);
 	f->has_open_grant = n->grants & MFS_GRANT_WHILE_OPEN;
 	f->has_write_gate = n->grants & MFS_GRANT_WRITES;
 	f->written_ms = clock_read_nsec(CLOCK_REALTIME) / 1000000 - n->absent_ms;

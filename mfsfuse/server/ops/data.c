@@ -17,7 +17,6 @@
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/delegation/mirrors.h"
-#include "mfsfuse/server/delegation/read_pages.h"
 #include "mfsfuse/server/delegation/write_behind.h"
 #include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/ops/handlers.h"
@@ -82,7 +81,6 @@ int op_read(struct request *rq, struct reply *rp)
 		return r;
 	if ((file.f->flags & O_ACCMODE) == O_WRONLY)
 		return -EBADF;
-	read_pages_note(file.f->reader);
 	if (rq->h.flags & MFS_FLAG_WANTS_ALONE)
 		rp->h.a = lone_mapper_begin(file.f);
 	if (!file.f->is_remote)

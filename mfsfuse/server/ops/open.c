@@ -170,17 +170,16 @@ static bool is_mapped_elsewhere(const struct request *rq, const struct reply *rp
  * Appends the contents of a small file to the reply. The attributes were read first, so the client
  * detects any later change by them.
  */
-static void put_first_bytes(struct request *rq, struct reply *rp)
+static void put_first_bytes(const struct request *rq, int fd, struct reply *rp)
 {
-	_cleanup_file_ref_ struct file_ref file = {0};
 	struct stat st;
 
-	if (!(rq->h.flags & MFS_FLAG_FIRST_BYTES) || request_file(rq, false, &file) < 0 ||
-	    fstat(file.f->fd, &st) < 0 || st.st_size <= 0 || st.st_size > MFS_FIRST_BYTES_MAX)
+	if (!(rq->h.flags & MFS_FLAG_FIRST_BYTES) || fstat(fd, &st) < 0 || st.st_size <= 0 ||
+	    st.st_size > MFS_FIRST_BYTES_MAX)
 		return;
 	if (rq->h.node.kind == MFS_FH_HANDLE)
-		file_await_writes(file.f->fd);
-	if (pread(file.f->fd, rp->out.data + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
+		file_await_writes(fd);
+	if (pread(fd, rp->out.data + rp->out.len, (size_t)st.st_size, 0) == st.st_size)
 		rp->out.len += (size_t)st.st_size;
 }
 
@@ -229,12 +228,10 @@ int op_open(struct request *rq, struct reply *rp)
 	r = is_mapped_elsewhere(rq, rp, fd) ? -EBUSY : request_put_attr(rq, fd, rp);
 	if (r < 0)
 		return r;
-	r = served_file_add(rq->s, rq->h.file, &rq->h.node,
-			    &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
-					       may_map(rq, rp), rp->h.b, 0, rq->h.uid});
-	if (r == 0)
-		put_first_bytes(rq, rp);
-	return r;
+	put_first_bytes(rq, fd, rp);
+	return served_file_add(rq->s, rq->h.file, &rq->h.node,
+			       &(struct new_file){steal_fd(&fd), flags, steal_ptr(writer),
+						  may_map(rq, rp), rp->h.b, 0, rq->h.uid});
 }
 
 static int add_open_file(struct request *rq, int fd, int flags)

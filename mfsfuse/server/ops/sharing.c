@@ -4,7 +4,6 @@
  */
 #include <errno.h>
 
-#include "mfsfuse/server/delegation/read_pages.h"
 #include "mfsfuse/server/files/open_files.h"
 #include "mfsfuse/server/ops/handlers.h"
 #include "mfsfuse/server/sharing/mappers.h"
@@ -15,8 +14,6 @@ int op_uses(struct request *rq, struct reply *rp)
 	_cleanup_file_ref_ struct file_ref file = {.s = rq->s};
 	const int r = rq->h.uid ? -EPERM : served_file_get(rq->s, rq->h.file, &file.f);
 
-	if (r == 0 && rq->h.a && read_pages_are_restless(file.f->reader))
-		rp->h.a = MFS_USE_WRITE;
 	return r < 0 ? r : uses_find(rq->s, file.f, rq->h.a, &rp->h.a);
 }
 

@@ -9,7 +9,6 @@
 #include "mfsfuse/wire/hash_table.h"
 #include "mfsfuse/wire/wire.h"
 
-struct page_reader;
 struct program_use;
 struct writer;
 
@@ -40,7 +39,6 @@ struct served_file {
 	atomic_bool has_write_gate;  /* see delegation/write_behind.c */
 	uint64_t write_refused_ms;   /* last refusal of MFS_GRANT_WRITES; deleg.lock */
 	struct writer *writer;       /* NULL if the file is read-only */
-	struct page_reader *reader;  /* see delegation/read_pages.h; or NULL */
 	struct program_use *program; /* see running_programs.h; or NULL */
 	pthread_mutex_t lock;        /* protects `pos`, the position in a directory */
 	uint64_t pos;

@@ -256,7 +256,7 @@ static void test_recall(void **state)
 	assert_int_equal(mfs_parse_recall(&h, NULL, name), -EPROTO);
 	h.len = 2;
 	assert_int_equal(mfs_parse_recall(&h, (const uint8_t *)"..", name), -EPROTO);
-	h.b = 16;
+	h.b = 8;
 	assert_int_equal(mfs_parse_recall(&h, body, name), -EPROTO);
 	h.b = MFS_RECALL_ALL;
 	h.len = 0;
