@@ -25,6 +25,18 @@
 
 /* ------------------------------------------------------------------ paths */
 
+static bool is_only_in_home_dev(const char *path)
+{
+	static const char *const everywhere[] = {"/dev/null",   "/dev/zero",    "/dev/full",
+						 "/dev/random", "/dev/urandom", "/dev/tty",
+						 "/dev/ptmx",   "/dev/pts",     "/dev/shm"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(everywhere); i++)
+		if (path_is_within(path, everywhere[i]))
+			return false;
+	return !strncmp(path, "/dev/", strlen("/dev/"));
+}
+
 static bool can_move_device(unsigned int major, unsigned int minor)
 {
 	if (major == 1)
@@ -115,9 +127,9 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 		look_report(l, RESOURCE_DEVICE, h, NULL);
 	else if (!is_terminal(&st) && !is_on_own_mount(l, &st) && !is_left_to_deputy(l->job, h))
 		look_report(l, RESOURCE_FOREIGN_MOUNT, h, NULL);
-	else if (!S_ISCHR(st.stx_mode) && has_prefix(name, "/dev/") &&
-		 !path_is_within(name, "/dev/shm") && !path_is_within(name, "/dev/pts"))
-		look_report(l, RESOURCE_DEVICE, h, NULL);
+	else if (l->job->is_at_home && is_only_in_home_dev(name) &&
+		 look_wants(l, RESOURCE_HOME_DEV))
+		look_report(l, RESOURCE_HOME_DEV, h, NULL);
 	else if (S_ISREG(st.stx_mode) && !st.stx_nlink && st.stx_blocks * 512 > DELETED_MAX)
 		look_report(l, RESOURCE_LARGE_DELETED, h, NULL);
 	else if (S_ISDIR(st.stx_mode) && !st.stx_nlink && strstr(name, PROC_DELETED))

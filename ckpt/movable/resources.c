@@ -116,6 +116,8 @@ static const struct {
 	/* files, however a process holds them */
 	[RESOURCE_DEVICE] = {ALWAYS(REFUSES),
 		"{process} uses the device {file} {use}: devices cannot move, close it."},
+	[RESOURCE_HOME_DEV] = {FOR(REFUSES, 0, REFUSES, REFUSES),
+		"{process} has {file} {use}, which only the /dev of its home has: close it."},
 	[RESOURCE_FOREIGN_MOUNT] = {ALWAYS(REFUSES),
 		"{process} has {file} {use}, which is not on a mount of the job: close it."},
 	/* The write tracker knows a job's short-lived processes only by the job's own mounts. */

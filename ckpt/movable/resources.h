@@ -67,6 +67,7 @@ enum resource {
 
 	/* files, however a process holds them */
 	RESOURCE_DEVICE,
+	RESOURCE_HOME_DEV,
 	RESOURCE_FOREIGN_MOUNT,
 	RESOURCE_ADOPTED_APPEND,
 	RESOURCE_LARGE_DELETED,

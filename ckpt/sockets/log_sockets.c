@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 #include <linux/openat2.h>
 
 #include "ckpt/criu/leftover_files.h"
@@ -18,6 +19,9 @@
 #include "common/fd.h"
 #include "common/rights/file_user.h"
 #include "common/system/proc.h"
+
+#define LIST_FILE CONF_JOB_DIR "/copy/log-sockets" /* it outlasts the worker */
+#define LIST_BYTES_MAX (64u << 20)
 
 bool log_socket_is(int fd)
 {
@@ -39,22 +43,28 @@ static uint64_t entry_of(pid_t pid, int number)
 	return (uint64_t)inner << 32 | (uint32_t)number;
 }
 
-static int disconnect_socket(void *arg, pid_t pid, int number, int fd)
+static int list_socket(void *list, pid_t pid, int number, int fd)
+{
+	if (log_socket_is(fd))
+		pack_u64(list, entry_of(pid, number));
+	return ((struct packer *)list)->failed ? -ENOMEM : 0;
+}
+
+static int disconnect_socket(void *unused, pid_t pid, int number, int fd)
 {
 	static const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
-	struct packer *list = arg;
 
-	if (!log_socket_is(fd))
-		return 0;
-	pack_u64(list, entry_of(pid, number));
-	if (list->failed)
-		return -ENOMEM;
-	return connect(fd, &nobody, sizeof(nobody)) < 0 ? -errno : 0;
+	return log_socket_is(fd) && connect(fd, &nobody, sizeof(nobody)) < 0 ? -errno : 0;
 }
 
 int log_sockets_disconnect(const char *cgroup, struct packer *ret)
 {
-	return snapshot_each_socket(cgroup, disconnect_socket, ret);
+	int r = snapshot_each_socket(cgroup, list_socket, ret);
+
+	if (r < 0 || !ret->len)
+		return r;
+	r = file_replace_at(AT_FDCWD, LIST_FILE, ret->data, ret->len, 0600);
+	return r < 0 ? r : snapshot_each_socket(cgroup, disconnect_socket, nullptr);
 }
 
 static bool is_listed(struct unpacker list, uint64_t entry)
@@ -88,4 +98,15 @@ void log_sockets_connect(const char *cgroup, const uint8_t *list, size_t len)
 	if (len)
 		(void)snapshot_each_socket(cgroup, connect_socket,
 					   &(struct unpacker){.data = list, .len = len});
+}
+
+void log_sockets_reconnect(const char *cgroup)
+{
+	_cleanup_free_ char *list = nullptr;
+	size_t len;
+
+	if (file_read_at(AT_FDCWD, LIST_FILE, LIST_BYTES_MAX, &list, &len) < 0)
+		return;
+	log_sockets_connect(cgroup, (const uint8_t *)list, len);
+	(void)unlink(LIST_FILE);
 }

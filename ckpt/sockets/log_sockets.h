@@ -18,5 +18,7 @@ bool log_socket_is(int fd);
 int log_sockets_disconnect(const char *cgroup, struct packer *ret);
 /* Takes such a list. A socket stays unconnected if there is no log, as after the end of that. */
 void log_sockets_connect(const char *cgroup, const uint8_t *list, size_t len);
+/* Undoes log_sockets_disconnect(), even that of a worker that has died. */
+void log_sockets_reconnect(const char *cgroup);
 
 #endif

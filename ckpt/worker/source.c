@@ -303,8 +303,7 @@ static void tell_destination(struct source *s)
 static void connect_log(struct source *s)
 {
 	if (s->log_sockets.len)
-		log_sockets_connect(s->cmd->cgroup, s->log_sockets.data, s->log_sockets.len);
-	s->log_sockets.len = 0;
+		log_sockets_reconnect(s->cmd->cgroup);
 }
 
 static int source_fail(struct source *s, bool refused)

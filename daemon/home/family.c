@@ -104,8 +104,8 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 		s->has_overwrite = s->overwrite = root->overwrite;
 		s->has_keep_files = root->has_keep_files;
 		s->keep_files = root->keep_files;
-		s->home_dev &= root->home_dev;
 	}
+	s->home_dev = s->home_dev && root->home_dev;
 	s->has_any_kind = s->any_kind = s->any_kind || root->any_kind;
 	s->has_any_cpu = s->any_cpu = s->any_cpu || root->any_cpu;
 	s->has_renumber_files = s->renumber_files = s->renumber_files || root->renumber_files;

@@ -17,7 +17,10 @@
 #include "common/word_list.h"
 #include "job/container/job_spec.h"
 
-#define NO_CARD "no-gpu-without-option--gpus" /* where the link leads */
+/* Links lead to these. Their folder does not exist, so not even root can create them. */
+#define NO_CARD "absent/no-gpu-without-option--gpus"
+#define HIDDEN "absent/the-job-cannot-come-home"
+#define NEW_NAME ".new"
 
 /* Every program that uses a GPU opens one of these first. */
 static const char *const control_devices[] = {"nvidiactl", "kfd", nullptr};
@@ -66,12 +69,21 @@ static int make_file(int dev)
 
 static int add_stand_in(int dev, const char *path, int file)
 {
-	char name[NAME_MAX];
+	char name[NAME_MAX], target[sizeof(HIDDEN)] = "";
 	_cleanup_fd_ int dir = open_folder(dev, path, name);
 
 	if (dir < 0)
 		return dir;
-	return linkat(file, "", dir, name, AT_EMPTY_PATH) < 0 && errno != EEXIST ? -errno : 0;
+	if (linkat(file, "", dir, name, AT_EMPTY_PATH) == 0)
+		return 0;
+	if (errno != EEXIST)
+		return -errno;
+	if (readlinkat(dir, name, target, sizeof(target) - 1) < 0 || strcmp(target, HIDDEN) != 0)
+		return 0;
+	return linkat(file, "", dir, NEW_NAME, AT_EMPTY_PATH) < 0 ||
+			       renameat(dir, NEW_NAME, dir, name) < 0
+		       ? -errno
+		       : 0;
 }
 
 static int add_link(int dev, const char *name)
@@ -117,7 +129,7 @@ int device_stand_ins_add(const struct container *c, const Mosix__JobSpec *spec, 
 	return 0;
 }
 
-void device_stand_ins_remove(const struct container *c, const Mosix__JobSpec *spec, int lease)
+void device_stand_ins_hide(const struct container *c, const Mosix__JobSpec *spec, int lease)
 {
 	_cleanup_fd_ int dev = open_dev(c);
 
@@ -126,8 +138,9 @@ void device_stand_ins_remove(const struct container *c, const Mosix__JobSpec *sp
 		_cleanup_fd_ int dir = open_folder(dev, path, name);
 		struct stat st;
 
-		if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode))
-			(void)unlinkat(dir, name, 0);
+		if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode) &&
+		    symlinkat(HIDDEN, dir, NEW_NAME) == 0)
+			(void)renameat(dir, NEW_NAME, dir, name);
 	}
 	/* The job may have it open with O_PATH. */
 	(void)futimens(lease, nullptr);

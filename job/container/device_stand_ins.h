@@ -23,7 +23,8 @@
  */
 int device_stand_ins_add(const struct container *c, const Mosix__JobSpec *spec, bool at_home,
 			 int *ret_lease, struct err *e);
-void device_stand_ins_remove(const struct container *c, const Mosix__JobSpec *spec, int lease);
+/* Puts dangling links in their place, until they are added again. */
+void device_stand_ins_hide(const struct container *c, const Mosix__JobSpec *spec, int lease);
 bool device_stand_in_is(const struct stat *st);
 /* Returns a warning once after the job has looked for a GPU in vain, and otherwise NULL. */
 const char *device_stand_ins_take_warning(const struct container *c);

@@ -31,6 +31,7 @@ try "a job comes home to open one for reading and writing" comes_for 'exec 3<>/d
 try "... or only for reading, through a link" comes_for 'exec 3</dev/test-link && [ $(head -c 3 <&3 | wc -c) = 3 ]'
 try "... or only for writing" comes_for 'echo lost >/dev/test/open'
 try "... or for both in two processes" comes_for '{ echo lost >/dev/test/open & [ $(head -c 3 /dev/test/open | tr "\0" 0) = 000 ]; }'
+try "... or in a folder that it holds" comes_for 'cd /dev/test && ls -lR . | grep -q ^c && du -s /dev >/dev/null'
 try "... or to look at it" comes_for '[ "$(stat -c "%F %t %T" /dev/test/open)" = "character special file 1 5" ]'
 
 stays_away() {
@@ -58,23 +59,25 @@ try "the child of a family comes home too" in_family
 
 cannot_come() { # COMMAND ERROR
 	gives "$2 cannot move home" <<-SH
-		mosix-run -n n2 bash -c ': >ready; await go; $1 || until ls /dev/test | grep -qx open; do sleep 0.1; done' 2>said &
+		mosix-run -n n2 bash -c ': >ready; await go; $1 || until [[ \$(find /dev/test -type f) ]]; do sleep 0.1; done' 2>said &
 		await ready; mosixctl lock \$! >/dev/null; : >go; wait \$!; grep -o '$2' said; grep -o 'cannot move home' said
 	SH
 }
 try "if the job cannot come, the call fails" cannot_come '(exec 3<>/dev/test/open)' 'No such device'
 try "... also one that waits" cannot_come 'head -c 3 /dev/test/open' 'No such file'
-try "... and one that only looks" cannot_come 'stat /dev/test/open' 'No such file'
+as_root() { FAMILY_USER=root "$@"; }
+try "... also one of root that may create the file" as_root cannot_come 'echo lost >/dev/test/open' 'No such file'
+try "... and one that only looks" cannot_come 'stat -L /dev/test/open' 'No such file'
 
 moves_later() {
-	lab sh n1 sh -ec 'rm /dev/ptmx; mknod -m 666 /dev/ptmx c 5 2; mknod -m 666 /dev/test-busy c 1 11'
-	gives 'uses the device /dev/test-busy away line home line' <<-'SH'
+	lab sh n1 sh -ec 'rm /dev/ptmx; mknod -m 666 /dev/ptmx c 5 2'
+	gives 'has /dev/test/open away line home line' <<-'SH'
 		program terminal /usr/bin/python3 <<<'import os, sys
 		master, slave = os.openpty()
-		with open("/dev/test-busy", "w"): os.system(": >1; await go1")
+		with open("/dev/test/open", "w"): os.system(": >1; await go1")
 		for step in "23": os.system(f": >{step}; await go{step}; where"); os.write(master, b"line\n"); os.write(1, os.read(slave, 9))'
 		mosix-run -n home terminal >out &
-		await 1; mosixctl migrate -q $! n2 2>&1 | tr -s '\n ' ' ' | grep -o 'uses the device /dev/test-busy'
+		await 1; mosixctl migrate -q $! n2 2>&1 | tr -s '\n ' ' ' | grep -o 'has /dev/test/open'
 		: >go1; await 2; mosixctl migrate -q $! n2; : >go2; await 3; mosixctl migrate -q $! n1; : >go3; wait $!; cat out
 	SH
 }

@@ -50,11 +50,15 @@ exactly() {
 	assert_eq "$(devices -q --gpus gfx90a:1)" "kfd dri/renderD128"
 	assert_eq "$(here mosix-run -q --gpus t4:1 sh -c 'stat -c "%U %a" /dev/nvidia0; head -c 3 /dev/nvidia0 | wc -c' | xargs)" \
 		"alice 600 3"
-	assert_eq "$(devices --resident -n n2)$(devices --resident -n n1)$(devices -q --on n2)" ""
+	for way in '--resident -n n2' '-q --on n2' '-q --on n1'; do
+		# shellcheck disable=SC2086
+		assert_eq "$(here mosix-run $way find /dev -type c -regex '/dev/\(nvidia\|kfd\|dri\).*')" "" "cards with $way"
+	done
 	assert_eq "$(devices -h)" "kfd dri/renderD128 dri/renderD129"
+	assert_eq "$(devices --resident -n n1)" "kfd dri/renderD128 dri/renderD129"
 	assert_eq "$(devices -h -q --gpus gfx1100:1)" "kfd dri/renderD129"
 }
-step "a job has exactly its devices; only -h without --gpus sees all of home's" exactly
+step "a job has exactly its devices; only one outside the queue sees all of home's" exactly
 
 variables_of() {
 	here env MOSIX_GPUS=7 CUDA_VISIBLE_DEVICES=5 ROCR_VISIBLE_DEVICES=5 HIP_VISIBLE_DEVICES=5 mosix-run -q "$@" env |

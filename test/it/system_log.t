@@ -7,6 +7,7 @@
 . "${0%/*}/family.sh"
 lab_need 2
 unbalanced
+needs_fail_points
 
 gives() { assert_eq "$(family | xargs -d '\n')" "$1"; }
 on_exit "lab sh n1 sh -c 'systemctl stop test-log; rm -rf /run/test-log /srv/log; ln -sf $(lab sh n1 readlink /dev/log) /dev/log'"
@@ -77,6 +78,21 @@ moves() { # PATH
 }
 try "moves and checkpoints lose and repeat no line of an open connection" moves /run/test-log/socket
 try "... also if home's /dev/log is no link" moves /dev/log
+
+worker_dies() {
+	on_exit 'lab sh n1 rm -rf /run/mosix-fail'
+	serve /run/test-log/socket
+	lab sh n1 sh -c 'mkdir -p /run/mosix-fail; echo kill >/run/mosix-fail/ckpt.dumping'
+	gives stays <<-SH
+		$writer
+		mosix-run -n home writer & await ready
+		mosixctl migrate -q \$! n2 2>said || echo stays
+		: >end; wait \$!
+	SH
+	lab sh n1 rm -r /run/mosix-fail
+	has_all_lines
+}
+try "... or if the worker dies during the dump" worker_dies
 
 restored() {
 	serve /run/test-log/socket

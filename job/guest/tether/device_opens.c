@@ -62,7 +62,7 @@ void device_opens_fail(void)
 	if (!c || opens.state == HIDES)
 		return;
 	opens.state = HIDES;
-	device_stand_ins_remove(&c->container, c->spec, opens.lease);
+	device_stand_ins_hide(&c->container, c->spec, opens.lease);
 	(void)child_call("mosix-reopen", restart_opens, c->cgroup, RESTART_MS);
 	ev_now_update(event_loop);
 	ev_timer_again(event_loop, &opens.tick);

@@ -3,7 +3,7 @@
  * Pulls a job whose open() waits for the lease of a device's stand-in (device_stand_ins.h).
  *
  * Linux lets such a call go on after 45 seconds, and we cannot make it fail. So if the job stays,
- * or has not left after half that time, the stand-ins vanish for a second. The call starts again
+ * or has not left after half that time, we hide the stand-ins for a second. The call starts again
  * meanwhile, and fails with ENOENT.
  */
 #ifndef MOSIX_JOB_GUEST_TETHER_DEVICE_OPENS_H
