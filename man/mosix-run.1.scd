@@ -121,7 +121,8 @@ and free memory.
 
 *--resident*
 	Let the job belong to the node where it starts. It has its home's files, but that node's host
-	name, loopback, ports and public devices, except GPUs; at home it has devices like any job. It can use all system calls.
+	name, loopback, ports and public devices, except GPUs; at home it has devices like any job. It can use all
+	system calls.
 
 	The job is never moved, saved or parked, and has the limits of *--lock*. Its _/etc/hosts_ gives home's real
 	address, never a loopback one.

@@ -69,7 +69,8 @@ Each job runs in its own container.
 - A job comes home to use a device that its user can open there, and stays while it has that open. A job of the queue
   has only null, zero, full, random, urandom, tty, fuse and its terminals, unless it has *-h*, *--gpus* or *--resident*.
 - The system log (_/dev/log_) is that of home. Its lines have the job's user, but the PID of a helper, and
-  the unit _mosix-jobs.service_. While home's *mosixd*(8) is down or cut off, the lines wait, and the latest may arrive twice.
+  the unit _mosix-jobs.service_. While home's *mosixd*(8) is down or cut off, the lines wait, and the latest may arrive
+  twice.
 - _/dev/shm_ and System V IPC are those of home. A job comes home to use System V IPC; if it cannot, the call fails with
   ENOSYS. Some jobs have their own; see *--own-shm* and *--own-ipc* in *mosix-run*(1).
 - _/run_ is the job's own, so the job cannot reach the daemons whose sockets lie there. _/run/lock_ and
@@ -243,7 +244,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :  The call fails with EFAULT if a move lay between their creation, as it does after *fork*(2).
 |  Has a signal handler without SA_RESTART
 :  Away, *connect*(2), *sendto*(2), *sendmsg*(2) and *fallocate*(2) can fail with EINTR although they would not have
-   waited. That is rare, except for an *open*(2) that waits for the move to a device. At home, so can *kill*(2) for a process outside the job. Use *--no-tether*.
+   waited. That is rare, except for an *open*(2) that waits for the move to a device. At home, so can *kill*(2) for a
+   process outside the job. Use *--no-tether*.
 |  Has such a handler, and is linked statically or without glibc
 :  Away, *kill*(2), *open*(2), *flock*(2), *mmap*(2), *stat*(2), other calls on sockets, and calls on an output file can fail so too.
    With glibc 2.40 or older, so can *fsync*(2) and *pwrite*(2) on an output file, once the program has had threads.
@@ -306,8 +308,9 @@ On a CPU of another maker or with other registers, a job's results may change:
   AMX. A coroutine may lack that room, and a static program still gets the old _\_SC\_MINSIGSTKSZ_. A signal handler that
   has switched stacks may return with wrong vector registers.
 
-So no job moves by itself to such a CPU, except to its home or to a kind that it has had. A drain, a returning owner or a recovery may have to wait for that
-reason. *mosixctl migrate* does take a job there. MOSIX then adapts the job, but refuses programs that handle registers themselves, such as Wine, .NET or sanitizers.
+So no job moves by itself to such a CPU, except to its home or to a kind that it has had. A drain, a returning owner or
+a recovery may have to wait for that reason. *mosixctl migrate* does take a job there. MOSIX then adapts the job, but
+refuses programs that handle registers themselves, such as Wine, .NET or sanitizers.
 
 A program may be built for home's CPU, so a job starts only on nodes with all of home's instructions. There are two
 exceptions: none of those nodes is large enough, or home is drained and none of them can take the job. Processes that

@@ -89,7 +89,7 @@ static int connect_socket(void *arg, pid_t pid, int number, int fd)
 				     RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
 	snprintf(log.sun_path, sizeof(log.sun_path), "%s", fd_link(file).s);
 	if (file >= 0 && socket_get_int(fd, SOL_SOCKET, SO_TYPE) == SOCK_DGRAM)
-		(void)connect(fd, (struct sockaddr *)&log, sizeof(log));
+		(void)!connect(fd, (struct sockaddr *)&log, sizeof(log));
 	return file_user_become_root();
 }
 

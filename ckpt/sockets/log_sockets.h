@@ -3,7 +3,8 @@
  * Carries a job's connections to the system log, which the C library keeps open. criu saves no
  * socket whose peer lies outside the job. So the worker disconnects them for the dump, and then
  * connects those of both copies to their /dev/log again. They are datagram sockets, and the job is
- * frozen meanwhile, so it notices nothing.
+ * frozen meanwhile, so it notices nothing. Only if criu or the worker dies, the job may run for a
+ * moment without its connection, as when the log restarts.
  */
 #ifndef MOSIX_CKPT_SOCKETS_LOG_SOCKETS_H
 #define MOSIX_CKPT_SOCKETS_LOG_SOCKETS_H

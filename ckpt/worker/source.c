@@ -299,7 +299,7 @@ static void tell_destination(struct source *s)
 		xfer_write_end(s->net, &s->err, TELL_MS);
 }
 
-/* The job may go on here. */
+/* The job may go on here, as soon as criu ends. */
 static void connect_log(struct source *s)
 {
 	if (s->log_sockets.len)
@@ -309,9 +309,9 @@ static void connect_log(struct source *s)
 static int source_fail(struct source *s, bool refused)
 {
 	tell_destination(s);
+	connect_log(s);
 	if (s->criu)
 		end_criu(s);
-	connect_log(s);
 	return worker_tell_failed(s->w, &s->err, refused);
 }
 
@@ -385,8 +385,8 @@ static int source_abort(struct source *s)
 {
 	FAIL_POINT("ckpt/abort");
 	s->lock_offers.connection = fd_close(s->lock_offers.connection);
-	end_criu(s);
 	connect_log(s);
+	end_criu(s);
 	return worker_tell(s->w, ENGINE_FINISHED, 0, 0);
 }
 

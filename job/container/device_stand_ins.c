@@ -157,7 +157,7 @@ const char *device_stand_ins_take_warning(const struct container *c)
 	bool has_looked = false;
 	struct stat st;
 
-	for (const char *const *name = control_devices; *name; name++)
+	for (const char *const *name = control_devices; dev >= 0 && *name; name++)
 		has_looked |= fstatat(dev, *name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 			      S_ISLNK(st.st_mode) && st.st_atim.tv_sec;
 	for (const char *const *name = control_devices; has_looked && *name; name++)

@@ -83,16 +83,17 @@ worker_dies() {
 	on_exit 'lab sh n1 rm -rf /run/mosix-fail'
 	serve /run/test-log/socket
 	lab sh n1 sh -c 'mkdir -p /run/mosix-fail; echo kill >/run/mosix-fail/ckpt.dumping'
-	gives stays <<-SH
-		$writer
-		mosix-run -n home writer & await ready
-		mosixctl migrate -q \$! n2 2>said || echo stays
-		: >end; wait \$!
+	gives stays <<-'SH'
+		mosix-run -n home python3 -c 'import os, socket
+		log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM); log.connect("/dev/log")
+		os.system(": >ready; await go"); log.send(b"after")' &
+		await ready; mosixctl migrate -q $! n2 2>said || echo stays
+		: >go; wait $!
 	SH
 	lab sh n1 rm -r /run/mosix-fail
-	has_all_lines
+	wait_for 10 has_logged after
 }
-try "... or if the worker dies during the dump" worker_dies
+try "the connection outlasts a worker that dies during the dump" worker_dies
 
 restored() {
 	serve /run/test-log/socket
@@ -110,7 +111,7 @@ try "a restored job has its connection" restored
 home_restarts() {
 	serve /run/test-log/socket
 	lab sh n1 rm -f /tmp/log-*
-	gives '' <<<'mosix-run -n n2 sh -c ": >/tmp/log-ready; await /tmp/log-go; seq 5 | logger; : >/tmp/log-done" 2>/dev/null' &
+	gives '' <<<'mosix-run -n n2 sh -c ": >/tmp/log-ready; await /tmp/log-go; seq 5 | logger; : >/tmp/log-done" 2>said || cat said' &
 	wait_for 30 lab sh n1 test -e /tmp/log-ready
 	lab sh n1 sh -c 'systemctl stop mosixd; : >/tmp/log-go'
 	wait_for 30 lab sh n1 test -e /tmp/log-done

@@ -2,6 +2,7 @@
 /* Watches the lease of the stand-ins; see device_opens.h. */
 #include "job/guest/tether/device_opens.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -17,7 +18,7 @@
 
 #define TICK_SECONDS 1.0
 #define ASKS_MAX 22
-#define RESTART_MS 2000
+#define RESTART_MS 5000
 
 static struct {
 	const struct pulls *pulls;
@@ -39,20 +40,32 @@ static int add_stand_ins(struct err *e)
 				    e);
 }
 
-static int restart_open(void *unused, pid_t pid, pid_t tid)
+static int restart_open(void *result, pid_t pid, pid_t tid)
 {
 	_cleanup_free_ char *function = nullptr;
 	struct thread_stop stop;
 
-	if (proc_read(tid, "wchan", &function) == 0 && !strcmp(function, "__break_lease") &&
-	    thread_stop(&stop, tid) == 0)
+	if (proc_read(tid, "wchan", &function) < 0 || strcmp(function, "__break_lease") != 0)
+		return 0;
+	*(int *)result = -EBUSY;
+	if (thread_stop(&stop, tid) == 0)
 		(void)thread_release(&stop);
 	return 0;
 }
 
-static int restart_opens(void *cgroup)
+static int restart_each_open(void *cgroup)
 {
-	return tasks_each_thread(cgroup, restart_open, nullptr);
+	int result = 0;
+	const int r = tasks_each_thread(cgroup, restart_open, &result);
+
+	return r < 0 ? r : result;
+}
+
+/* Returns false if no thread has waited for a lease. */
+static bool restart_opens(void)
+{
+	return child_call("mosix-reopen", restart_each_open, opens.pulls->copy->cgroup,
+			  RESTART_MS) < 0;
 }
 
 void device_opens_fail(void)
@@ -63,7 +76,7 @@ void device_opens_fail(void)
 		return;
 	opens.state = HIDES;
 	device_stand_ins_hide(&c->container, c->spec, opens.lease);
-	(void)child_call("mosix-reopen", restart_opens, c->cgroup, RESTART_MS);
+	(void)restart_opens();
 	ev_now_update(event_loop);
 	ev_timer_again(event_loop, &opens.tick);
 }
@@ -71,6 +84,9 @@ void device_opens_fail(void)
 static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	if (opens.state == HIDES) {
+		/* The end of the old lease would give a waiting thread the empty file. */
+		if (restart_opens())
+			return;
 		ev_timer_stop(loop, w);
 		(void)add_stand_ins(nullptr);
 	} else if (opens.asks++ < ASKS_MAX) {
