@@ -110,7 +110,7 @@ try "a restored job has its connection" restored
 
 home_restarts() {
 	serve /run/test-log/socket
-	lab sh n1 rm -f /tmp/log-*
+	lab sh n1 rm -f /tmp/log-{ready,go,done}
 	gives '' <<<'mosix-run -n n2 sh -c ": >/tmp/log-ready; await /tmp/log-go; seq 5 | logger; : >/tmp/log-done" 2>said || cat said' &
 	wait_for 30 lab sh n1 test -e /tmp/log-ready
 	lab sh n1 sh -c 'systemctl stop mosixd; : >/tmp/log-go'
