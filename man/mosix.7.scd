@@ -237,7 +237,7 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 :< *Then*
 |  Uses a device while it is away
 :  The device is missing if home has got it after the job's start, or if the job has *--lock* or *--no-tether*. A listing
-   of _/dev_ shows it as a regular file. Use *-h*.
+   of _/dev_ shows it as a regular file, and the job cannot come home while it has it open with O_PATH. Use *-h*.
 |  Uses a socket for other datagrams that it has connected to a name server on loopback
 :  Away, they fail with ENETUNREACH.
 |  Resizes two adjacent mappings with one *mremap*(2)

@@ -24,7 +24,6 @@
 #include "ckpt/criu/leftover_files.h"
 #include "ckpt/engine/engine_priv.h"
 #include "ckpt/process/program_paths.h"
-#include "ckpt/sockets/log_sockets.h"
 #include "ckpt/sockets/named_sockets.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
@@ -444,7 +443,6 @@ void engine_tidy(pid_t init, const char *cgroup)
 {
 	leftover_remove_links(init, cgroup);
 	named_sockets_relink(init, cgroup);
-	log_sockets_reconnect(cgroup);
 }
 
 int engine_next(struct engine *en, struct engine_event *ret)

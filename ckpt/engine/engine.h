@@ -206,8 +206,8 @@ int engine_decide(struct engine *en, bool commit);
 void engine_give_up(struct engine *en, const char *why);
 /*
  * Source: removes the links that the dump made in the job's directories, and makes the job's named
- * sockets and its log reachable again. Call it after ENGINE_DIED and before the thaw, and only once
- * it is certain that the job stays: a restore would need the links.
+ * sockets reachable again. Call it after ENGINE_DIED and before the thaw, and only once it is
+ * certain that the job stays: a restore would need the links.
  */
 void engine_tidy(pid_t init, const char *cgroup);
 /*

@@ -18,9 +18,11 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/rights/file_user.h"
+#include "common/system/child.h"
 #include "common/system/proc.h"
 
-#define LIST_FILE CONF_JOB_DIR "/copy/log-sockets" /* it outlasts the worker */
+#define LIST_FILE CONF_JOB_DIR "/copy/log-sockets" /* for the guest */
+#define RECONNECT_MS 10000
 #define LIST_BYTES_MAX (64u << 20)
 
 bool log_socket_is(int fd)
@@ -100,13 +102,23 @@ void log_sockets_connect(const char *cgroup, const uint8_t *list, size_t len)
 					   &(struct unpacker){.data = list, .len = len});
 }
 
-void log_sockets_reconnect(const char *cgroup)
+static int connect_listed(void *cgroup)
 {
 	_cleanup_free_ char *list = nullptr;
 	size_t len;
+	const int r = file_read_at(AT_FDCWD, LIST_FILE, LIST_BYTES_MAX, &list, &len);
 
-	if (file_read_at(AT_FDCWD, LIST_FILE, LIST_BYTES_MAX, &list, &len) < 0)
-		return;
-	log_sockets_connect(cgroup, (const uint8_t *)list, len);
+	if (r >= 0)
+		log_sockets_connect(cgroup, (const uint8_t *)list, len);
+	return r < 0 ? r : 0;
+}
+
+int log_sockets_reconnect(char *cgroup)
+{
+	const int r = path_exists(LIST_FILE)
+			      ? child_call("mosix-tidy", connect_listed, cgroup, RECONNECT_MS)
+			      : 0;
+
 	(void)unlink(LIST_FILE);
+	return r;
 }

@@ -299,17 +299,9 @@ static void tell_destination(struct source *s)
 		xfer_write_end(s->net, &s->err, TELL_MS);
 }
 
-/* The job may go on here, as soon as criu ends. */
-static void connect_log(struct source *s)
-{
-	if (s->log_sockets.len)
-		log_sockets_reconnect(s->cmd->cgroup);
-}
-
 static int source_fail(struct source *s, bool refused)
 {
 	tell_destination(s);
-	connect_log(s);
 	if (s->criu)
 		end_criu(s);
 	return worker_tell_failed(s->w, &s->err, refused);
@@ -385,7 +377,6 @@ static int source_abort(struct source *s)
 {
 	FAIL_POINT("ckpt/abort");
 	s->lock_offers.connection = fd_close(s->lock_offers.connection);
-	connect_log(s);
 	end_criu(s);
 	return worker_tell(s->w, ENGINE_FINISHED, 0, 0);
 }
@@ -452,7 +443,6 @@ static int on_net(struct source *s)
 
 	if (r <= 0)
 		return r;
-	connect_log(s);
 	digest = s->cmd->parks ? pending_signals_digest(s->cmd->cgroup) : 0;
 	r = !s->cmd->checkpoint || s->cmd->parks ? check_unchanged(s) : 0;
 	if (r == 0 && !s->cmd->checkpoint)

@@ -105,7 +105,6 @@ static int inherit(Mosix__JobSpec *s, const Mosix__JobSpec *root, struct err *e)
 		s->has_keep_files = root->has_keep_files;
 		s->keep_files = root->keep_files;
 	}
-	s->home_dev = s->home_dev && root->home_dev;
 	s->has_any_kind = s->any_kind = s->any_kind || root->any_kind;
 	s->has_any_cpu = s->any_cpu = s->any_cpu || root->any_cpu;
 	s->has_renumber_files = s->renumber_files = s->renumber_files || root->renumber_files;
@@ -155,6 +154,8 @@ int family_admit(const struct client *c, Mosix__JobStart *m, struct err *e)
 			"this command runs inside a job, which can start only detached jobs; "
 			"use --detach and mosixctl wait, or start that job with 'mosix-run "
 			"--spread'");
+	if (root && !root->spec->home_dev)
+		s->home_dev = false;
 	if (root && root->spec->spread)
 		r = inherit(s, root->spec, e);
 	if (s->parent && s->parent != c->inside) {

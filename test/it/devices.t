@@ -10,7 +10,7 @@ unbalanced
 
 on_exit 'lab sh n1 sh -c "rm -rf /dev/test /dev/test-* /dev/nvidiactl; ln -sf pts/ptmx /dev/ptmx"'
 lab sh n1 sh -ec 'mkdir /dev/test; mknod -m 600 /dev/test/open c 1 5; chown alice /dev/test/open; ln -s test/open /dev/test-link
-	mknod -m 600 /dev/test-closed c 1 5; mknod -m 666 /dev/nvidiactl c 1 5'
+	ln -s /dev/test-link /dev/test-absolute; mknod -m 600 /dev/test-closed c 1 5; mknod -m 666 /dev/nvidiactl c 1 5'
 gives() { assert_eq "$(family | xargs -d '\n')" "$1"; }
 
 at_home() {
@@ -28,7 +28,7 @@ comes_for() { # COMMAND
 	SH
 }
 try "a job comes home to open one for reading and writing" comes_for 'exec 3<>/dev/test/open && [ $(head -c 3 <&3 | wc -c) = 3 ]'
-try "... or only for reading, through a link" comes_for 'exec 3</dev/test-link && [ $(head -c 3 <&3 | wc -c) = 3 ]'
+try "... or only for reading, through links" comes_for 'exec 3</dev/test-absolute && [ $(head -c 3 <&3 | wc -c) = 3 ]'
 try "... or only for writing" comes_for 'echo lost >/dev/test/open'
 try "... or for both in two processes" comes_for '{ echo lost >/dev/test/open & [ $(head -c 3 /dev/test/open | tr "\0" 0) = 000 ]; }'
 try "... or in a folder that it holds" comes_for 'cd /dev/test && ls -lR . | grep -q ^c && du -s /dev >/dev/null'
@@ -86,7 +86,8 @@ try "a job stays while it has a device open, and then moves with a terminal of h
 in_queue() { # NODE
 	gives 'cpu looked for a GPU quiet cpu' <<-SH
 		mosix-run -q --on $1 bash -c '{ : <>/dev/nvidiactl; } 2>/dev/null || echo cpu' 2>said; grep -o 'looked for a GPU' said
-		mosix-run -q --on $1 test ! -e /dev/test/open 2>said; grep GPU said || echo quiet
+		mosix-run -q --on $1 sh -c '[ ! -e /dev/test/open ] && mosixctl wait \$(mosix-run -d test ! -e /dev/test/open)' >/dev/null 2>said
+		grep GPU said || echo quiet
 		mosix-run -q --on $1 bash -c '[ -e /dev/nvidiactl ] || echo cpu; until grep -q GPU said; do sleep 0.1; done' 2>said
 	SH
 }

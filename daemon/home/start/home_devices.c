@@ -39,9 +39,21 @@ static int open_below(int dev, const char *path, int flags)
 	return open_resolved(dev, path, flags, RESOLVE_BENEATH | RESOLVE_NO_XDEV);
 }
 
+/* Follows links as far as they stay in /dev. Another file system might hang. */
+static int open_device(int dev, const char *path)
+{
+	char target[PATH_MAX] = "";
+	const int fd = open_below(dev, path, O_PATH);
+
+	if (fd != -EXDEV || readlinkat(dev, path, target, sizeof(target) - 1) < 0 ||
+	    strncmp(target, "/dev/", strlen("/dev/")) != 0)
+		return fd;
+	return open_below(dev, target + strlen("/dev/"), O_PATH);
+}
+
 static void add_if_usable(int dev, const char *path)
 {
-	_cleanup_fd_ int fd = open_below(dev, path, O_PATH);
+	_cleanup_fd_ int fd = open_device(dev, path);
 	const size_t size = strlen(path) + 1;
 	struct stat st;
 

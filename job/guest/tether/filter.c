@@ -37,9 +37,9 @@
 	(memcpy((to) + (count), part, sizeof(part)), (count) += ARRAY_SIZE(part))
 
 /* Holds an open() whose @flags let it pass a named pipe that has no other end. */
-#define HOLD_HASTY_OPEN(call, flags)                                 \
-	SKIP(BPF_JEQ, call, 0, 5), LOAD(flags),                      \
-		SKIP(BPF_JSET, O_DIRECTORY | O_EXCL | O_PATH, 2, 0), \
+#define HOLD_HASTY_OPEN(call, flags)                                                        \
+	SKIP(BPF_JEQ, call, 0, 7), LOAD(flags), SKIP(BPF_JSET, O_DIRECTORY | O_PATH, 4, 0), \
+		SKIP(BPF_JSET, O_CREAT, 0, 1), SKIP(BPF_JSET, O_EXCL, 2, 0),                \
 		SKIP(BPF_JSET, O_RDWR | O_NONBLOCK, 0, 1), HOLD, ALLOW
 
 /* A traced process gets no shim. gdb calls ptrace() only in vfork(), too late for a move. */
