@@ -230,7 +230,7 @@ static void test_arguments(void **state)
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_WRONLY));
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_NONBLOCK | O_DIRECTORY));
 		assert_false(IS_HELD(SYS_openat, 0, 0, O_RDWR | O_CREAT | O_EXCL));
-		assert_true(IS_HELD(SYS_openat, 0, 0, O_RDWR | O_EXCL));
+		assert_int_equal(IS_HELD(SYS_openat, 0, 0, O_RDWR | O_EXCL), t & AWAY);
 		assert_int_equal(IS_HELD(SYS_ioctl, 0, TCSETS), !!(t & AUTOMATIC));
 		assert_int_equal(IS_HELD(SYS_ioctl, 0, TCSETSF), !!(t & AUTOMATIC));
 		assert_false(IS_HELD(SYS_ioctl, 0, TCGETS) || IS_HELD(SYS_ioctl, 0, TCGETA));
