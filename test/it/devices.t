@@ -78,7 +78,8 @@ moves_later() {
 		for step in "23": os.system(f": >{step}; await go{step}; where"); os.write(master, b"line\n"); os.write(1, os.read(slave, 9))'
 		mosix-run -n home terminal >out &
 		await 1; mosixctl migrate -q $! n2 2>&1 | tr -s '\n ' ' ' | grep -o 'has /dev/test/open'
-		: >go1; await 2; mosixctl migrate -q $! n2; : >go2; await 3; mosixctl migrate -q $! n1; : >go3; wait $!; cat out
+		move() { until mosixctl migrate -q $! $1 2>said; do grep -q 'being cleaned up' said || { cat said; exit 1; }; done; }
+		: >go1; await 2; move n2; : >go2; await 3; move n1; : >go3; wait $!; cat out
 	SH
 }
 try "a job stays while it has a device open, and then moves with a terminal of home's /dev/ptmx" moves_later
