@@ -23,8 +23,7 @@ static bool may_use(const struct ipc_perm *p, uid_t uid)
 	return !uid || p->uid == uid || p->cuid == uid || p->mode & (S_IWGRP | S_IWOTH);
 }
 
-/* An object counts if it was used at the time @used or later, or made or changed at @made or later.
- */
+/* These count an object that was used since the time @used, or made or changed since @made. */
 static bool has_semaphore(uid_t uid, time_t used, time_t made)
 {
 	struct seminfo info;

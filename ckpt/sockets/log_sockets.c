@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -45,6 +46,11 @@ static uint64_t entry_of(pid_t pid, int number)
 	return (uint64_t)inner << 32 | (uint32_t)number;
 }
 
+static int compare_entries(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(uint64_t));
+}
+
 static int list_socket(void *list, pid_t pid, int number, int fd)
 {
 	if (log_socket_is(fd))
@@ -65,16 +71,9 @@ int log_sockets_disconnect(const char *cgroup, struct packer *ret)
 
 	if (r < 0 || !ret->len)
 		return r;
+	qsort(ret->data, ret->len / sizeof(uint64_t), sizeof(uint64_t), compare_entries);
 	r = file_replace_at(AT_FDCWD, LIST_FILE, ret->data, ret->len, 0600);
 	return r < 0 ? r : snapshot_each_socket(cgroup, disconnect_socket, nullptr);
-}
-
-static bool is_listed(struct unpacker list, uint64_t entry)
-{
-	while (list.len >= sizeof(entry))
-		if (unpack_u64(&list) == entry)
-			return true;
-	return false;
 }
 
 static int connect_socket(void *arg, pid_t pid, int number, int fd)
@@ -82,8 +81,10 @@ static int connect_socket(void *arg, pid_t pid, int number, int fd)
 	const struct unpacker *list = arg;
 	_cleanup_fd_ int root = -1, file = -1;
 	struct sockaddr_un log = {.sun_family = AF_UNIX};
+	uint8_t entry[sizeof(uint64_t)];
 
-	if (!is_listed(*list, entry_of(pid, number)))
+	le_put(entry, entry_of(pid, number), sizeof(entry));
+	if (!bsearch(entry, list->data, list->len / sizeof(entry), sizeof(entry), compare_entries))
 		return 0;
 	root = leftover_open_root(pid);
 	if (tasks_become_user_of(pid) == 0)

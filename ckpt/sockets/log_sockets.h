@@ -15,9 +15,9 @@
 #define LOG_SOCKET_OF_GUEST "/run/mosix.log"
 
 bool log_socket_is(int fd);
-/* Appends a list of the sockets to @ret. Returns 0 or a negative errno. */
+/* Fills the empty @ret with a sorted list of the sockets. Returns 0 or a negative errno. */
 int log_sockets_disconnect(const char *cgroup, struct packer *ret);
-/* Takes such a list. A socket stays unconnected if there is no log, as after the end of that. */
+/* Takes such a list. A socket stays unconnected if the job has no /dev/log any more. */
 void log_sockets_connect(const char *cgroup, const uint8_t *list, size_t len);
 /* The guest calls this before a thaw, to undo its worker's work. Returns 0 or a negative errno. */
 int log_sockets_reconnect(char *cgroup);

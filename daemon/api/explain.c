@@ -137,8 +137,7 @@ static bool describe_other_kinds(const struct job *j, struct err *e)
 
 	err_set(e, 0,
 		"Balancing does not take it to %s, because its results could change on another "
-		"kind "
-		"of CPU (mosixctl migrate does).",
+		"kind of CPU (mosixctl migrate does).",
 		names.text);
 	return names.count;
 }

@@ -227,10 +227,8 @@ int balancer_on_move_result(struct mosixd *d, uint32_t from, Mosix__MoveResult *
 			   node_is_reachable(nodes_find(d, a->to)) ? clock_usec() - a->since_usec
 								   : 0,
 			   m->text);
-	if (c && m->cause == CAUSE_OTHER_CPU)
-		c->stuck.home_refusals++;
-	else if (c && m->cause == CAUSE_REGISTERS)
-		c->stuck.register_refusals++;
+	if (c && (m->cause == CAUSE_OTHER_CPU || m->cause == CAUSE_REGISTERS))
+		c->stuck.cpu_refusals++;
 	if (!m->moved)
 		log_info("Job %s did not move to %s: %s", jobid_str(m->job).s, node_title(d, a->to),
 			 m->text ? m->text : "?");

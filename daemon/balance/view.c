@@ -27,7 +27,7 @@
 
 /* MiB/s. A copy that is frozen for memory must move only to a node where it can grow. */
 #define FROZEN_GROWTH 48
-#define REGISTER_REFUSALS_MAX 3
+#define CPU_REFUSALS_MAX 3
 
 /* ------------------------------------------------------------------ jobs */
 
@@ -266,8 +266,7 @@ static bool avoids_cpu(struct mosixd *d, uint64_t job, const struct node *n)
 	if (!compatibility_is_other_kind(&own, n))
 		return false;
 	for (const struct copy *c = copies_first(d); c; c = c->hh.next)
-		if (c->key.job == job && (c->stuck.register_refusals >= REGISTER_REFUSALS_MAX ||
-					  c->stuck.home_refusals >= REGISTER_REFUSALS_MAX))
+		if (c->key.job == job && c->stuck.cpu_refusals >= CPU_REFUSALS_MAX)
 			return true;
 	return false;
 }

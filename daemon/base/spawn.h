@@ -17,11 +17,13 @@ struct spawn {
 	/* Further descriptors, which become 4 and up (borrowed). Ignored without fd. */
 	const int *extra_fds;
 	size_t extra_fd_count;
-	bool logs_for_jobs; /* it runs in their unit, because the journal limits the lines of each
-			     */
+	/* It runs in the unit of the jobs, so that their lines do not use up our share of the
+	 * journal. */
+	bool logs_for_jobs;
 };
 
-/* Starts the program in the cgroup "guests". Returns 0 or a negative errno. */
+/* Starts the program in the cgroup "guests", unless it logs for jobs. Returns 0 or a negative
+ * errno. */
 int spawn_process(const struct mosixd *d, struct process *ret, const struct spawn *s);
 /* Like spawn_process(), with one end of a socket pair in place of s.fd. Returns the other end. */
 int spawn_connected(const struct mosixd *d, struct process *ret, struct spawn s);

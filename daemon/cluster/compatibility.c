@@ -81,10 +81,10 @@ bool compatibility_is_other_kind(const struct cpu *cpu, const struct node *to)
 {
 	struct cpu there;
 
-	if (!to || !node_info(to) || !cpu->flag_count)
+	if (!to || !node_info(to))
 		return false;
 	there = cpu_of_node(node_info(to));
-	return !cpu_has_same_registers(cpu, &there) || !cpu_knows_maker(cpu, &there);
+	return compatibility_changes_registers(cpu, to) || !cpu_knows_maker(cpu, &there);
 }
 
 bool compatibility_lacks_consent(const Mosix__JobSpec *s, const struct cpu *cpu,

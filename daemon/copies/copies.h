@@ -49,8 +49,7 @@ struct copy_settings {
 /* The balancer's back-off state for a copy whose move has failed. */
 struct copy_stuck {
 	uint32_t tries;
-	uint32_t register_refusals; /* moves to a CPU with other registers that have failed */
-	uint32_t home_refusals;     /* such moves that home has refused */
+	uint32_t cpu_refusals; /* moves that were refused for another kind of CPU */
 	int64_t until_usec;
 	char why[160];
 };

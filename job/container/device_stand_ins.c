@@ -22,7 +22,7 @@
 #define HIDDEN "absent/the-job-cannot-come-home"
 #define NEW_NAME ".new"
 
-/* Every program that uses a GPU opens one of these first. */
+/* CUDA and ROCm look for a GPU by opening these. */
 static const char *const control_devices[] = {"nvidiactl", "kfd", nullptr};
 
 static int open_dev(const struct container *c)

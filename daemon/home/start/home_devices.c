@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Walks /dev with the rights of a job's user; see home_devices.h. A walk would add a sixth to each
- * start, so the last list serves until inotify reports a change, or another user comes.
+ * Walks /dev with the rights of a job's user; see home_devices.h. To keep starts short, the last
+ * list serves until inotify reports a change, or another user comes.
  */
 #include "daemon/home/start/home_devices.h"
 
@@ -23,7 +23,7 @@
 #include "common/net/message.h"
 #include "job/container/job_spec.h"
 
-#define NAMES_BYTES_MAX (32u << 10) /* root on a desktop has a third of that */
+#define NAMES_BYTES_MAX (32u << 10) /* about 2,000 devices */
 #define CHANGES (IN_CREATE | IN_DELETE | IN_MOVE | IN_ATTRIB)
 
 static struct {

@@ -138,7 +138,7 @@ static void decline(struct tether *t, struct call *c)
 		return;
 	if (c->verdict.meets_stranger)
 		(void)call_queue_answer(&t->queue, c, c->verdict.result, 0);
-	else if (c->verdict.cause == PULL_DEVICE)
+	else if (c->verdict.cause == PULL_DEVICE) /* after ESTALE, the stat shim calls again */
 		(void)call_queue_answer(&t->queue, c,
 					stat_shim_serves(c->what.number) ? -ESTALE : -ENODEV, 0);
 	else if (c->what.number == CALL_32BIT)
@@ -423,7 +423,6 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 	struct call *c = call_queue_find(&t->queue, m->call);
 
 	pulls_note_declined(&t->pulls, m);
-	/* After ESTALE, the stat shim makes its call again. */
 	if (m->cause == PULL_DEVICE)
 		device_opens_fail();
 	t->input.stays |= m->cause == PULL_SHARED_PIPE;
