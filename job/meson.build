@@ -68,6 +68,13 @@ executable('mosix-names', 'names/main.c',
   install_dir: libexecdir,
 )
 
+executable('mosix-twins', 'twins/main.c', 'twins/table.c', 'twins/twin.c',
+  include_directories: root_inc,
+  dependencies: dep_job,
+  install: true,
+  install_dir: libexecdir,
+)
+
 executable('mosix-guest',
   'carried/carriable.c',
   'container/shm_delivery.c',
@@ -109,6 +116,7 @@ executable('mosix-guest',
   'guest/family/splitter.c',
   'guest/family/watcher_process.c',
   'guest/measure/child_work.c',
+  'guest/measure/lister.c',
   'guest/measure/open_rate.c',
   'guest/measure/probes.c',
   'guest/measure/serving.c',

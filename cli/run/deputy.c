@@ -243,7 +243,7 @@ static int kill_for_job(struct deputy *d, uint32_t pid, int sig)
 
 	if (d->child_job && !pid)
 		error = -signals_kill_group(d->signals, sig);
-	else if (d->child_job && (pid_t)pid < -1)
+	else if ((pid_t)pid < -1)
 		error = kill((pid_t)pid, sig) < 0 ? errno : 0;
 	/* The job keeps its parent's PID, which a stranger may have once our caller is gone. */
 	if (pid > 0 && pid <= INT32_MAX && !proxies_have((pid_t)pid) &&

@@ -27,17 +27,16 @@
 #define VFORK_FLAGS (CLONE_VM | CLONE_VFORK)
 #endif
 
-static void close_fds_except(int low, int high)
+static void close_other_fds(const struct child_setup *s)
 {
-	const int keep[] = {low, high};
-	int next = STDERR_FILENO + 1;
-
-	for (size_t i = 0; i < ARRAY_SIZE(keep); i++) {
-		if (keep[i] > next)
-			close_range((unsigned int)next, (unsigned int)keep[i] - 1, 0);
-		next = MAX(next, keep[i] + 1);
+	for (unsigned int next = STDERR_FILENO + 1, kept; next; next = kept + 1) {
+		kept = ~0u;
+		for (size_t i = 0; i < ARRAY_SIZE(s->keep); i++)
+			if (s->keep[i] >= (int)next)
+				kept = MIN(kept, (unsigned int)s->keep[i]);
+		if (kept > next)
+			close_range(next, kept - 1, 0);
 	}
-	close_range((unsigned int)next, ~0u, 0);
 }
 
 static void set_up_child(const struct child_setup *s, pid_t parent)
@@ -57,7 +56,7 @@ static void set_up_child(const struct child_setup *s, pid_t parent)
 	if (s->own_group)
 		setpgid(0, 0);
 	if (s->close_fds)
-		close_fds_except(MIN(s->keep[0], s->keep[1]), MAX(s->keep[0], s->keep[1]));
+		close_other_fds(s);
 	if (s->unblock_signals) {
 		sigemptyset(&none);
 		sigprocmask(SIG_SETMASK, &none, NULL);

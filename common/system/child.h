@@ -20,7 +20,7 @@ struct child_setup {
 	bool own_group;        /* it leads a new process group */
 	bool unblock_signals;
 	bool close_fds; /* it keeps only descriptors 0 to 2, and those in @keep */
-	int keep[2];
+	int keep[3];
 };
 
 /*

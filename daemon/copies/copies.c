@@ -220,18 +220,23 @@ void copies_take_bulk(struct mosixd *d, const uint8_t token[PREAMBLE_TOKEN], int
 	log_debug("Closed an image connection with an unknown token");
 }
 
-struct copy *copies_find_pid(struct mosixd *d, pid_t pid)
+struct copy *copies_find_member(struct mosixd *d, pid_t pid)
 {
 	char path[CGROUP_PATH_MAX];
 	const char *rest;
 	uint64_t job;
 	uint32_t gen;
 
-	for (struct copy *c = d->copies->table; c; c = c->hh.next)
-		if (c->process.pid == pid && !c->process_ended)
-			return c;
 	rest = cgroup_name_of(pid, path, sizeof(path)) < 0 ? NULL : jobs_cgroup_rest(path);
 	if (!rest || !jobid_from_group(rest, &job, &gen))
 		return NULL;
 	return copies_find(d, job, gen);
+}
+
+struct copy *copies_find_pid(struct mosixd *d, pid_t pid)
+{
+	for (struct copy *c = d->copies->table; c; c = c->hh.next)
+		if (c->process.pid == pid && !c->process_ended)
+			return c;
+	return copies_find_member(d, pid);
 }

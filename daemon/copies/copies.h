@@ -122,7 +122,9 @@ bool copy_holds_room(const struct copy *c);
 /* Returns the GPUs that some process of a job may still use. */
 uint64_t copies_held_cards(const struct mosixd *d);
 void copy_cgroup(const struct copy *c, char *ret, size_t size);
-/* Returns the copy whose guest is @pid or whose cgroup contains @pid, or NULL. */
+/* Returns the copy whose cgroup contains @pid, or NULL. */
+struct copy *copies_find_member(struct mosixd *d, pid_t pid);
+/* The same, or the copy whose guest is @pid. */
 struct copy *copies_find_pid(struct mosixd *d, pid_t pid);
 /* Starts a guest for a new copy. Returns 0, or a negative errno with @e set. */
 int copy_start(struct mosixd *d, const Mosix__JobSpec *spec, uint64_t job, uint32_t gen,

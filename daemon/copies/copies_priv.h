@@ -104,6 +104,7 @@ int copies_on_name_reply(struct mosixd *d, uint32_t from, Mosix__NameLookup *m);
 int copies_on_pull_declined(struct mosixd *d, uint32_t from, Mosix__Pull *m);
 int copies_on_kill_order(struct mosixd *d, uint32_t from, Mosix__Kill *m);
 int copies_on_kill_answer(struct mosixd *d, uint32_t from, Mosix__Kill *m);
+int copies_on_list_request(struct mosixd *d, uint32_t from, Mosix__ProcessList *m);
 int copies_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m);
 int copies_on_link_down(struct mosixd *d, uint32_t from, Mosix__GuestRef *m);
 int copies_on_link(struct mosixd *d, uint32_t from, const struct raw_message *m);

@@ -235,6 +235,8 @@ static int on_guest_frame(struct conn *conn, struct chan_frame *f)
 		return FORWARD_HOME(Mosix__GuestServing, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_NAME_REQUEST:
 		return FORWARD_HOME(Mosix__NameLookup, c, f, m);
+	case MOSIX__MSG_TYPE__MSG_PROCESS_LIST:
+		return FORWARD_HOME(Mosix__ProcessList, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_PULL_REQUEST:
 		return FORWARD_HOME(Mosix__Pull, c, f, m);
 	case MOSIX__MSG_TYPE__MSG_KILL_ASK:

@@ -178,7 +178,7 @@ int copies_on_signal(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m)
 		return -EPROTO;
 	if (!c)
 		return 0;
-	if (m->signal == SIGKILL)
+	if (m->signal == SIGKILL && !m->pid)
 		copy_on_sigkill(c);
 	/* Home repeats a signal that a disconnected guest misses. */
 	(void)copy_send(c, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m->base);
@@ -292,6 +292,12 @@ int copies_on_kill_order(struct mosixd *d, uint32_t from, Mosix__Kill *m)
 int copies_on_kill_answer(struct mosixd *d, uint32_t from, Mosix__Kill *m)
 {
 	return pass_reply(d, from, m->job, m->gen, MOSIX__MSG_TYPE__MSG_KILL_ANSWER, &m->base);
+}
+
+int copies_on_list_request(struct mosixd *d, uint32_t from, Mosix__ProcessList *m)
+{
+	return pass_reply(d, from, m->job, m->gen, MOSIX__MSG_TYPE__MSG_PROCESS_LIST_REQUEST,
+			  &m->base);
 }
 
 int copies_on_link_up(struct mosixd *d, uint32_t from, Mosix__LinkUp *m)

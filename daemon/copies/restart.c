@@ -24,6 +24,7 @@
 #include "daemon/base/user_cgroup.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/forks.h"
 #include "daemon/copies/need.h"
 #include "daemon/copies/scratch.h"
 #include "daemon/journal.pb-c.h"
@@ -164,6 +165,7 @@ void copies_free(struct mosixd *d)
 
 	if (!d->copies)
 		return;
+	forks_stop(d);
 	local_socket_free(d->copies->socket);
 	HASH_ITER (hh, d->copies->table, c, tmp)
 		copy_drop(c);

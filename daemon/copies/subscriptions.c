@@ -7,6 +7,7 @@
 #include "daemon/cluster/dispatch.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copies_priv.h"
+#include "daemon/copies/forks.h"
 #include "daemon/copies/mfs_notices.h"
 #include "daemon/copies/mount_news.h"
 
@@ -22,6 +23,7 @@ static void on_link_up(struct node *n)
 	mount_news_on_link_up(n);
 	mfs_notices_send(n->d);
 	copies_node_up(n);
+	forks_repeat_lists(n->d, n->number);
 }
 
 static void on_sampled(struct mosixd *d)
@@ -53,6 +55,7 @@ MESSAGE_HANDLER(copies_on_name_reply)
 MESSAGE_HANDLER(copies_on_pull_declined)
 MESSAGE_HANDLER(copies_on_kill_order)
 MESSAGE_HANDLER(copies_on_kill_answer)
+MESSAGE_HANDLER(copies_on_list_request)
 MESSAGE_HANDLER(copies_on_link)
 MESSAGE_HANDLER(copies_on_link_up)
 MESSAGE_HANDLER(copies_on_link_down)
@@ -71,6 +74,7 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_PULL_DECLINED, call_copies_on_pull_declined},
 	{MOSIX__MSG_TYPE__MSG_KILL_ORDER, call_copies_on_kill_order},
 	{MOSIX__MSG_TYPE__MSG_KILL_ANSWER, call_copies_on_kill_answer},
+	{MOSIX__MSG_TYPE__MSG_PROCESS_LIST_REQUEST, call_copies_on_list_request},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_copies_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_UP, call_copies_on_link_up},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_copies_on_link_down},
@@ -85,6 +89,8 @@ const struct subscriptions copies_subscriptions = {
 	.mark_links = copies_mark_links,
 	.node_lost = copies_home_lost,
 	.connection = on_connection,
+	.copy_added = forks_watch,
+	.guest_reconnected = forks_watch,
 	.count_jobs = count_copies,
 	.sample_jobs = copies_sample_usage,
 	.sampled = on_sampled,

@@ -113,12 +113,19 @@ struct job_signals {
 	unsigned int count;
 	unsigned int held; /* the newest ones, which wait for a barrier of /mfs */
 	uint8_t list[JOB_SIGNALS_MAX];
+	uint32_t pids[JOB_SIGNALS_MAX]; /* not 0: list[i] is only for this process */
 	uint64_t to_all; /* bit i: list[i] is for all processes */
 	/* A SIGSTOP has had no SIGCONT since. */
 	bool awaits_cont;
 	bool has_sent_stop; /* the same, even if somebody else has continued the deputy */
 	/* Until then, a stop of the deputy belongs to a SIGSTOP that has had its SIGCONT. */
 	int64_t late_stop_ms;
+};
+
+/* twins.c keeps this state. */
+struct job_twins {
+	bool exist;              /* or have existed */
+	Mosix__GuestExited *end; /* the report that waits for them to go */
 };
 
 /* daemon/moves/ keeps this state. */
@@ -217,6 +224,7 @@ struct job {
 	struct job_network network;
 	struct job_pull pull;
 	struct job_kill kill;
+	struct job_twins twins;
 	struct job_queued queued;
 	struct job_warned warned;
 	UT_hash_handle hh;

@@ -62,6 +62,8 @@ static void send_pending_signal(struct job *j, unsigned int i)
 
 	fill_signal(&m, j, j->signals.list[i]);
 	m.has_all = m.all = m.has_group = m.group = j->signals.to_all >> i & 1;
+	m.pid = j->signals.pids[i];
+	m.has_pid = m.pid != 0;
 	m.has_seq = true;
 	m.seq = j->signals.seq - j->signals.count + 1 + i;
 	(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL, &m.base);

@@ -95,6 +95,8 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->signal_seq = j->signals.seq;
 	m->signals.data = (uint8_t *)j->signals.list;
 	m->signals.len = j->signals.count;
+	m->n_signal_pids = j->signals.count;
+	m->signal_pids = (uint32_t *)j->signals.pids;
 	m->has_signals_to_all = j->signals.to_all != 0;
 	m->signals_to_all = j->signals.to_all;
 	m->has_frozen = true;
@@ -194,6 +196,8 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->signals.to_all = m->signals_to_all;
 	if (j->signals.count)
 		memcpy(j->signals.list, m->signals.data, j->signals.count);
+	for (size_t i = 0; i < j->signals.count && i < m->n_signal_pids; i++)
+		j->signals.pids[i] = m->signal_pids[i];
 }
 
 struct job *job_load_record(struct mosixd *d, Mosix__JobRecord *m)

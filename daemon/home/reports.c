@@ -19,6 +19,7 @@
 #include "daemon/home/start/placement.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
+#include "daemon/home/twins.h"
 
 static void on_started(struct job *j, struct node *n, Mosix__GuestStartResult *m)
 {
@@ -112,7 +113,7 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	} else if (j->copy.gen == m->gen && j->copy.node == from) {
 		if (j->spec->queue && j->spec->queue->n_parts && ASK(d, delays_end, j, m))
 			return 0;
-		if (save_notice_delays_end(j, m))
+		if (save_notice_delays_end(j, m) || twins_delay_end(j, m))
 			return 0;
 		job_end(j, m, NULL);
 	}

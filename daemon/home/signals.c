@@ -22,6 +22,7 @@
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/former_job.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/mfs/barrier.h"
 
 static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
@@ -49,6 +50,7 @@ static void drop_signals(struct job *j, unsigned int count)
 	j->signals.count -= count;
 	j->signals.to_all = count < JOB_SIGNALS_MAX ? j->signals.to_all >> count : 0;
 	memmove(j->signals.list, j->signals.list + count, j->signals.count);
+	memmove(j->signals.pids, j->signals.pids + count, j->signals.count * sizeof(uint32_t));
 }
 
 /*
@@ -73,7 +75,7 @@ static bool abandon_on_dead_node(struct job *j)
 }
 
 /* Adds @signal to the pending ones, and writes the record. */
-static int queue_signal(struct job *j, uint32_t signal, bool to_all, struct err *e)
+static int queue_signal(struct job *j, uint32_t signal, bool to_all, uint32_t pid, struct err *e)
 {
 	struct jobid_text id = jobid_str(j->id);
 	int r;
@@ -83,6 +85,7 @@ static int queue_signal(struct job *j, uint32_t signal, bool to_all, struct err 
 			       JOB_SIGNALS_MAX, id.s);
 	j->signals.to_all &= ~(UINT64_C(1) << j->signals.count);
 	j->signals.to_all |= (uint64_t)to_all << j->signals.count;
+	j->signals.pids[j->signals.count] = pid;
 	j->signals.list[j->signals.count++] = (uint8_t)signal;
 	j->signals.seq++;
 	r = job_write_record(j);
@@ -126,7 +129,7 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 		job_kill(j, "it got SIGKILL while its family was frozen");
 		return 0;
 	}
-	r = queue_signal(j, signal, to_all, e);
+	r = queue_signal(j, signal, to_all, 0, e);
 	/* Every job can be ended, even if its queue of signals or the journal is full. */
 	if (r < 0 && signal == SIGKILL) {
 		job_kill(j, "it got SIGKILL and takes no signals");
@@ -145,6 +148,21 @@ static int signal_job(struct job *j, uint32_t signal, bool to_all, struct err *e
 int job_signal(struct job *j, uint32_t signal, struct err *e)
 {
 	return signal_job(j, signal, false, e);
+}
+
+/* Half of the queue stays free for the signals of the whole job. */
+int job_signal_process(struct job *j, uint32_t pid, uint32_t signal)
+{
+	int r;
+
+	if (parking_is_main_pid(j, pid))
+		return job_signal(j, signal, NULL);
+	if (!job_is_under_way(j) || j->signals.count >= JOB_SIGNALS_MAX / 2)
+		return -EAGAIN;
+	r = queue_signal(j, signal, false, pid, NULL);
+	if (r == 0)
+		send_new_signal(j, signal);
+	return r;
 }
 
 int job_terminate_all(struct job *j, struct err *e)

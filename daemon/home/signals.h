@@ -10,6 +10,8 @@
  * dead. Returns 0, or a negative errno with @e set.
  */
 int job_signal(struct job *j, uint32_t signal, struct err *e);
+/* The same for the job's process @pid. Returns a negative errno if it is to be tried again. */
+int job_signal_process(struct job *j, uint32_t pid, uint32_t signal);
 /* Likewise sends SIGTERM to all processes of the job. Deputies among them pass it on. */
 int job_terminate_all(struct job *j, struct err *e);
 int jobs_on_signal_ack(struct mosixd *d, uint32_t from, Mosix__GuestSignal *m);

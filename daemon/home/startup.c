@@ -25,6 +25,7 @@
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/start_order.h"
+#include "daemon/home/twins.h"
 
 #define JOB_SEQ CONF_STATE "/job.seq"
 #define MOVE_SEQ CONF_STATE "/move.seq"
@@ -110,6 +111,7 @@ int jobs_new(struct mosixd *d, struct err *e)
 	/* mosixctl ps lists the jobs in this order. */
 	HASH_SORT(d->jobs->table, compare_numbers);
 	parking_start(d);
+	twins_start(d);
 	return r < 0 ? err_sys(e, r, "Cannot read the journal of jobs") : 0;
 }
 
@@ -160,6 +162,7 @@ void jobs_free(struct mosixd *d)
 	HASH_ITER (hh, d->jobs->table, j, tmp)
 		job_drop(j);
 	jobs_free_dropped(d->loop, &d->jobs->after_event, 0);
+	twins_stop(d);
 	job_admission_free(d);
 	ended_jobs_free(d);
 	jobs_search_free(d);

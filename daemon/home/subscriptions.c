@@ -27,6 +27,7 @@
 #include "daemon/home/start/arguments.h"
 #include "daemon/home/start/start_order.h"
 #include "daemon/home/tied_workers.h"
+#include "daemon/home/twins.h"
 #include "daemon/home/user_names.h"
 #include "daemon/home/warnings.h"
 #include "daemon/home/ways.h"
@@ -73,6 +74,7 @@ MESSAGE_HANDLER(recovery_on_lease_request)
 MESSAGE_HANDLER(user_names_on_request)
 MESSAGE_HANDLER(kill_routing_on_ask)
 MESSAGE_HANDLER(kill_routing_on_done)
+MESSAGE_HANDLER(twins_on_list)
 MESSAGE_HANDLER(deputy_on_notice)
 MESSAGE_HANDLER(jobs_on_link)
 MESSAGE_HANDLER(jobs_on_link_down)
@@ -90,6 +92,7 @@ static const struct message_handler messages[] = {
 	{MOSIX__MSG_TYPE__MSG_NAME_REQUEST, call_user_names_on_request},
 	{MOSIX__MSG_TYPE__MSG_KILL_ASK, call_kill_routing_on_ask},
 	{MOSIX__MSG_TYPE__MSG_KILL_DONE, call_kill_routing_on_done},
+	{MOSIX__MSG_TYPE__MSG_PROCESS_LIST, call_twins_on_list},
 	{MOSIX__MSG_TYPE__MSG_GUEST_NOTICE, call_deputy_on_notice},
 	{MOSIX__MSG_TYPE__MSG_LINK, call_jobs_on_link},
 	{MOSIX__MSG_TYPE__MSG_LINK_DOWN, call_jobs_on_link_down},
@@ -114,12 +117,14 @@ static void on_job_loaded(struct job *j, const Mosix__JobRecord *record)
 
 static void on_job_ending(struct job *j)
 {
+	twins_remove(j);
 	hold_release(j);
 	tied_workers_job_measured(j);
 }
 
 static void on_job_dropped(struct job *j)
 {
+	twins_remove(j);
 	hold_release(j);
 	job_search_end(j);
 	ways_job_dropped(j);

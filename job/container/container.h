@@ -75,6 +75,8 @@ struct container_start {
 	/* If set, this is called when process @pid is in the container; with @ready, maybe twice.
 	 */
 	int (*add_mounts)(void *mounts_arg, pid_t pid, struct err *e);
+	/* If set, this follows when @pid has its /proc, and has not started the program. */
+	int (*take_proc)(void *mounts_arg, pid_t pid, struct err *e);
 	void *mounts_arg;
 };
 

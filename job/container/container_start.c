@@ -210,6 +210,8 @@ static int set_up_child(int go, pid_t pid, const struct container *c,
 	r = apply_privileged_setup(pid, s, e);
 	if (r >= 0 && s->add_mounts && fd_read_full(go, &has_entered, 1) == 0 && has_entered)
 		r = s->add_mounts(s->mounts_arg, pid, e);
+	if (r >= 0 && has_entered && s->take_proc)
+		r = s->take_proc(s->mounts_arg, pid, e);
 	return r < 0 ? r : release_child(go, e);
 }
 

@@ -231,12 +231,21 @@ pid_t ready_init_start(struct ready_init *n, const struct container_start *s, co
 	_cleanup_fd_ int sk = steal_fd(&n->sk);
 	struct waiting_order o = {.first_pid = s->first_pid, .for_root = s->spec->uid == 0};
 	ssize_t r;
+	pid_t pid;
 
 	memcpy(o.fds, fds, sizeof(o.fds));
 	snprintf(o.tty, sizeof(o.tty), "%s", s->tty);
 	r = unix_send_fd(sk, &o, sizeof(o), cgroup, 0);
-	for (int i = 0; r > 0 && i < LINK_STREAM_END; i++)
+	pid = r < 0 ? (pid_t)r : await_greeting(sk);
+	if (pid < 0)
+		return pid;
+	r = s->take_proc ? s->take_proc(s->mounts_arg, pid, &(struct err){}) : 0;
+	for (int i = 0; r >= 0 && i < LINK_STREAM_END; i++)
 		if (fds[i] >= 0)
 			r = unix_send_fd(sk, "", 1, fds[i], 0);
-	return r < 0 ? (pid_t)r : await_greeting(sk);
+	if (r >= 0)
+		return pid;
+	(void)kill(pid, SIGKILL);
+	(void)child_wait(pid);
+	return (pid_t)r;
 }

@@ -18,6 +18,7 @@
 #include "job/guest/family/borrowed.h"
 #include "job/guest/family/splitter.h"
 #include "job/guest/guest.h"
+#include "job/guest/measure/lister.h"
 #include "job/guest/move/family_steps.h"
 #include "job/guest/system_log.h"
 
@@ -167,6 +168,11 @@ static void on_kill_answer(struct guest *g, void *m)
 	tether_on_kill_answer(g->tether, m);
 }
 
+static void on_list_request(struct guest *g, void *m)
+{
+	lister_look(((const Mosix__ProcessList *)m)->repeats);
+}
+
 static void on_split_result(struct guest *g, void *m)
 {
 	splitter_on_result(m);
@@ -224,6 +230,8 @@ static const struct {
 	{MOSIX__MSG_TYPE__MSG_PULL_DECLINED, &mosix__pull__descriptor, on_pull_declined},
 	{MOSIX__MSG_TYPE__MSG_KILL_ORDER, &mosix__kill__descriptor, on_kill_order},
 	{MOSIX__MSG_TYPE__MSG_KILL_ANSWER, &mosix__kill__descriptor, on_kill_answer},
+	{MOSIX__MSG_TYPE__MSG_PROCESS_LIST_REQUEST, &mosix__process_list__descriptor,
+	 on_list_request},
 	{MOSIX__MSG_TYPE__MSG_SPLIT_RESULT, &mosix__split_result__descriptor, on_split_result},
 	{MOSIX__MSG_TYPE__MSG_GUEST_STATS_REQUEST, &mosix__guest_ref__descriptor, on_look},
 	{MOSIX__MSG_TYPE__MSG_GUEST_NET, &mosix__guest_net__descriptor, on_net},
@@ -292,6 +300,7 @@ static void on_back(void *arg)
 	m.cards = m.has_cards ? g->copy.spec->cards : 0;
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_HELLO, &m.base);
 	stats_soon(g->stats);
+	lister_look(true);
 }
 
 void guest_announce_successor(struct guest *g)

@@ -101,6 +101,8 @@ void guest_start_failed(struct guest *g, int error, bool exec, enum cause cause,
 int guest_build_container(struct guest *g, struct err *e);
 /* Makes the child @init the first process of the copy. Returns 0 or -errno. */
 int guest_job_adopt(struct guest *g, pid_t init, struct err *e);
+/* Call it for the struct guest @arg when @init has its /proc, and before the job runs. */
+int guest_job_take_proc(void *arg, pid_t init, struct err *e);
 /* Watches init and its state file, after a start or a restore. */
 void guest_job_watch(struct guest *g);
 /* Gives up the priority with which the guest has started an automatic child. */

@@ -101,7 +101,7 @@ static int start_inspector(struct inspector *i)
 	struct child_setup setup = {.name = i->kind->name,
 				    .dies_with_parent = true,
 				    .close_fds = true,
-				    .keep = {i->kept_fd}};
+				    .keep = {i->kept_fd, 0, i->copy->proc}};
 	int sk[2];
 	pid_t pid;
 

@@ -6,7 +6,8 @@
  * goes on serving its streams, signals and lease meanwhile.
  *
  * An inspector starts with the first question, and answers further ones until it is stopped or
- * fails. It sees the guest's memory as it was at its start, and has closed its descriptors.
+ * fails. It sees the guest's memory as it was at its start, and has closed its descriptors, except
+ * job_copy.proc.
  */
 #ifndef MOSIX_JOB_GUEST_INSPECTOR_H
 #define MOSIX_JOB_GUEST_INSPECTOR_H

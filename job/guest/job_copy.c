@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -117,6 +118,24 @@ bool job_copy_has_placeholder(const struct job_copy *c)
 
 	return job_spec_has_placeholder(c->spec) &&
 	       proc_each_child(c->init, has_inner_pid, &wanted) > 0;
+}
+
+struct proc_path job_copy_proc_path(const struct job_copy *c, uint32_t pid, const char *name)
+{
+	return proc_path(getpid(), "fd/%d/%u/%s", c->proc, pid, name);
+}
+
+int job_copy_signal(const struct job_copy *c, uint32_t pid, int sig)
+{
+	_cleanup_fd_ int process = -1;
+
+	/* The placeholder has the PID of a process of home. */
+	if (pid <= 1 || (pid == c->spec->parent_pid && job_copy_has_placeholder(c)))
+		return -ESRCH;
+	process = open(job_copy_proc_path(c, pid, "").s, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (process < 0 || pidfd_send_signal(process, sig, NULL, 0) < 0)
+		return errno == ENOENT ? -ESRCH : -errno;
+	return 0;
 }
 
 struct stat_view job_copy_plain_view(const struct job_copy *c)

@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include "ckpt/files/stat_shim.h"
+#include "common/system/proc.h"
 #include "job/carried/traps.h"
 #include "job/container/container.h"
 #include "policy/handover/guest_machine.h"
@@ -23,6 +24,7 @@ struct job_copy {
 	Mosix__JobSpec *spec; /* NULL until the job starts or arrives */
 	struct container container;
 	pid_t init;            /* 0 = none */
+	int proc;              /* the kernel's /proc of its PID namespace, or -1 */
 	bool stopped;          /* by a signal */
 	bool stops_for_deputy; /* it has got SIGSTOP for that, and no stop has been reported */
 	bool has_told_stop; /* the job has stopped first, and its deputy has sent no SIGCONT since
@@ -57,6 +59,10 @@ bool job_copy_keeps_numbers(const struct job_copy *c);
 const char *job_copy_find_tree(const struct job_copy *c, char buf[JOB_TREE_MAX]);
 /* True until the placeholder for the program's parent ends. */
 bool job_copy_has_placeholder(const struct job_copy *c);
+/* Returns the path of the file @name of the process that has @pid in the job. */
+struct proc_path job_copy_proc_path(const struct job_copy *c, uint32_t pid, const char *name);
+/* Signals the process that has @pid in the job. Returns 0, -ESRCH or another negative errno. */
+int job_copy_signal(const struct job_copy *c, uint32_t pid, int sig);
 /* Returns -EALREADY if this is a further try of a job that goes on at a new home. Sets @e. */
 int job_copy_check_fence(struct job_copy *c, struct err *e);
 

@@ -1,22 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds a process by its PID in the job, and signals it for another job; see kill_orders.h. */
+/* Remembers which signals of other jobs it has sent; see kill_orders.h. */
 #include "job/guest/kill_orders.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/pidfd.h>
 
-#include "ckpt/process/tasks.h"
-#include "common/cleanup.h"
 #include "common/fail_point.h"
-#include "common/fd.h"
-#include "common/system/proc.h"
-#include "common/time_budget.h"
 
 #define ASKERS_MAX 64
-#define SEARCH_SHARE 10 /* searches take at most 1/SEARCH_SHARE of the guest's time */
 
 /* The last signal that a job has sent here. It asks for no further one before it has the answer. */
 struct sent {
@@ -27,7 +20,6 @@ struct sent {
 struct kill_orders {
 	const struct job_copy *copy;
 	struct daemon_connection *daemon;
-	struct time_budget searches[2]; /* by Kill.forbidden: strangers must not starve the user */
 	struct sent sent[ASKERS_MAX];   /* the newest first */
 	size_t count;
 };
@@ -59,55 +51,16 @@ static void note_sent(struct kill_orders *k, const Mosix__Kill *m)
 	k->sent[0] = (struct sent){m->asker, m->serial, m->asker_gen};
 }
 
-static bool has_pid(pid_t outer, ino_t namespace, uint32_t pid)
-{
-	pid_t inner;
-
-	return proc_ns_pid(outer, &inner) == 0 && (uint32_t)inner == pid &&
-	       tasks_namespace(outer, "pid") == namespace;
-}
-
-/* Returns a pidfd of the job's process @pid, -ESRCH, or another negative errno. */
-static int open_process(const struct job_copy *c, uint32_t pid)
-{
-	const ino_t namespace = c->init ? tasks_namespace(c->init, "pid") : 0;
-	_cleanup_free_ pid_t *pids = NULL;
-	const int count = namespace ? tasks_list(c->cgroup, &pids) : 0;
-
-	/* The placeholder has the PID of a process of home. */
-	if (pid <= 1 || (pid == c->spec->parent_pid && job_copy_has_placeholder(c)))
-		return -ESRCH;
-	for (int i = 0; i < count; i++) {
-		_cleanup_fd_ int fd = -1;
-
-		if (!has_pid(pids[i], namespace, pid))
-			continue;
-		fd = pidfd_open(pids[i], 0);
-		if (fd < 0)
-			return -errno;
-		/* The number may have gone to another process meanwhile. */
-		return has_pid(pids[i], namespace, pid) ? steal_fd(&fd) : -ESRCH;
-	}
-	return count < 0 ? count : -ESRCH;
-}
-
 /* Returns what kill() is to return, or another negative errno if that is not known. */
 static int carry_out(struct kill_orders *k, const Mosix__Kill *m)
 {
-	struct time_budget *budget = &k->searches[!!m->forbidden];
-	const int64_t begin = clock_usec();
-	_cleanup_fd_ int fd = -1;
+	int r;
 
 	if (was_sent(k, m))
 		return 0;
-	if (time_budget_wait(budget))
-		return -EAGAIN;
-	fd = open_process(k->copy, m->pid);
-	time_budget_spend(budget, clock_usec() - begin, SEARCH_SHARE);
-	if (fd < 0 || m->forbidden)
-		return fd < 0 ? fd : -EPERM;
-	if (pidfd_send_signal(fd, (int)m->signal, NULL, 0) < 0)
-		return -errno;
+	r = job_copy_signal(k->copy, m->pid, m->forbidden ? 0 : (int)m->signal);
+	if (r < 0 || m->forbidden)
+		return r < 0 ? r : -EPERM;
 	if (m->signal)
 		note_sent(k, m);
 	return 0;

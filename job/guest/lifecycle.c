@@ -50,6 +50,7 @@
 #include "job/guest/guest.h"
 #include "job/guest/keeper.h"
 #include "job/guest/lent_pipes.h"
+#include "job/guest/measure/lister.h"
 #include "job/guest/system_log.h"
 #include "job/guest/tether/stat_calls.h"
 
@@ -314,6 +315,15 @@ static int prepare_container(void *arg, pid_t init, struct err *e)
 	return r < 0 ? r : watcher_process_start(&g->copy, init, e);
 }
 
+int guest_job_take_proc(void *arg, pid_t init, struct err *e)
+{
+	struct guest *g = arg;
+
+	fd_close(g->copy.proc);
+	g->copy.proc = open(proc_path(init, "root/proc").s, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	return g->copy.proc < 0 ? err_sys(e, -errno, "cannot open the job's /proc") : 0;
+}
+
 /* Starts the init of a borrowed process. We keep the job's ends of its pipes open in its place. */
 static int start_beside_root(struct guest *g, struct container_start s, struct err *e)
 {
@@ -355,6 +365,7 @@ static int start_container(struct guest *g, int bundle, struct err *e)
 		.set_up_network = g->copy.spec->network ? network_start : NULL,
 		.arg = g->network,
 		.add_mounts = prepare_container,
+		.take_proc = guest_job_take_proc,
 		.mounts_arg = g,
 	};
 
@@ -546,6 +557,7 @@ static void guest_job_unwatch(struct guest *g)
 	ev_io_stop(event_loop, &life.watch_io);
 	mount_watch_stop(g->mounts);
 	stats_stop(g->stats);
+	lister_stop();
 	explain_stop(g->explain);
 }
 
@@ -582,8 +594,10 @@ void guest_job_watch(struct guest *g)
 			 strerror(-r));
 	watch_io(&life.init_io, life.init_fd, EV_READ);
 	watch_io(&life.watch_io, life.watch_fd, EV_READ);
-	if (!job_copy_is_borrowed(&g->copy))
+	if (!job_copy_is_borrowed(&g->copy)) {
 		stats_start(g->stats);
+		lister_start(&g->copy, g->daemon);
+	}
 	guest_job_read_state(g);
 }
 
@@ -739,6 +753,19 @@ static void confirm_stop(struct guest *g)
 	daemon_send(g->daemon, MOSIX__MSG_TYPE__MSG_GUEST_SIGNAL_ACK, &m.base);
 }
 
+static void signal_process(struct guest *g, const Mosix__GuestSignal *m)
+{
+	if (!job_copy_is_running(&g->copy))
+		return;
+	if (m->seq == g->signal_seq + 1) {
+		if (job_copy_signal(&g->copy, m->pid, (int)m->signal) == 0)
+			thaw_to_end(g, (int)m->signal);
+		g->signal_seq++;
+	}
+	if (m->seq <= g->signal_seq && !life.killed)
+		send_ack(g, g->signal_seq, 0);
+}
+
 /*
  * Home resends all unacknowledged signals in order, so accept only the next number.
  *
@@ -751,6 +778,10 @@ void guest_signal_from_home(struct guest *g, const Mosix__GuestSignal *m)
 
 	if (m->deputy_stop) {
 		stop_with_deputy(g, m->deputy_stop);
+		return;
+	}
+	if (m->pid) {
+		signal_process(g, m);
 		return;
 	}
 	if (m->signal == SIGKILL)

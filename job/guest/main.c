@@ -252,7 +252,7 @@ const char *argp_program_version = "mosix-guest " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {
-	static struct guest g;
+	static struct guest g = {.copy.proc = -1};
 	struct err e;
 
 	argp_parse(&argp, argc, argv, 0, NULL, NULL);

@@ -65,7 +65,7 @@ void waiting_become_first(void)
 	if (fork_first(cgroup) != 0)
 		_exit(0);
 	(void)prctl(PR_SET_NAME, "mosix-init");
-	if (!mount_proc(&o) || !receive_fds(&o) || !greet())
+	if (!mount_proc(&o) || !greet() || !receive_fds(&o))
 		_exit(125);
 	init_error_fd = o.fds[INIT_ERROR_FD];
 	if (!entry_install_fds(o.fds, o.tty))

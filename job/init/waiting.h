@@ -8,8 +8,10 @@
  *
  *	from mosix-init   the byte WAITING_VERSION
  *	from the guest    struct waiting_order, with the job's cgroup
+ *	from process 1    the byte WAITING_VERSION, when it has its /proc
  *	from the guest    one byte with each descriptor that the order announces
- *	from process 1    the byte WAITING_VERSION; it then goes on as init.h describes
+ *
+ * Process 1 then goes on as init.h describes.
  *
  * After any failure the socket just closes, and nothing of the job has run.
  */
@@ -21,7 +23,7 @@
 #include "job/init/init.h"
 
 #define WAITING_NAME "mosix-ready"
-#define WAITING_VERSION 1
+#define WAITING_VERSION 2
 #define WAITING_SOCKET_FD INIT_SPEC_FD
 /*
  * Linux lets a user namespace mount a /proc only where a whole one is visible. So process 1 creates

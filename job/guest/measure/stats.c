@@ -17,6 +17,7 @@
 #include "job/guest/family/returned.h"
 #include "job/guest/inspector.h"
 #include "job/guest/measure/child_work.h"
+#include "job/guest/measure/lister.h"
 #include "job/guest/measure/stopped_vfork.h"
 #include "job/guest/tether/mappings.h"
 #include "job/guest/tether/named_pipes.h"
@@ -263,6 +264,7 @@ static void on_sample(void *arg, void *answer)
 	}
 	if (sample && *sample->mapping)
 		on_written_mapping(s, sample->mapping);
+	lister_look(false);
 	returned_note_sample(sample && sample->is_quiet);
 	if (sample && !sample->is_first) {
 		s->last_numbers = sample->numbers;

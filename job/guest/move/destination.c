@@ -214,6 +214,8 @@ static int complete_restore(struct guest *g, pid_t init, struct err *e)
 	if (r >= 0)
 		r = seen_cpus_cover_files(g->copy.spec, init, e);
 	if (r >= 0)
+		r = guest_job_take_proc(g, init, e);
+	if (r >= 0)
 		r = tether_check(g->tether, e);
 	if (r < 0)
 		return r;

@@ -379,6 +379,18 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		SKIP(BPF_JGE, end, 0, 1),
 		HOLD,
 	};
+	/* A detached job has no deputy that could signal a group. */
+	const struct sock_filter group_signals[] = {
+		SKIP(BPF_JEQ, SYS_kill, 0, 8),
+		LOAD(args[0]),
+		SKIP(BPF_JGT, INT32_MAX, 0, 5),
+		SKIP(BPF_JEQ, UINT32_MAX, 4, 0),
+		SKIP(BPF_JEQ, -spec->pid, 3, 0),
+		SKIP(BPF_JGT, -first, 1, 0),
+		SKIP(BPF_JGT, -end, 1, 0),
+		HOLD,
+		LOAD(nr),
+	};
 	const struct sock_filter tail[] = {ALLOW};
 	size_t count = 0;
 
@@ -425,6 +437,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	}
 	if (holds_sockets)
 		APPEND(ret, count, sockets);
+	if (spec->pids && !spec->detach)
+		APPEND(ret, count, group_signals);
 	if (spec->pids)
 		APPEND(ret, count, signals);
 	APPEND(ret, count, tail);

@@ -530,7 +530,7 @@ static bool is_own_pid(const struct job_copy *c, uint32_t pid)
 	const uint32_t first = job_spec_first_pid(c->spec);
 	uint32_t next;
 
-	if (path_exists(proc_path(c->init, "root/proc/%u", pid).s) ||
+	if (path_exists(job_copy_proc_path(c, pid, "").s) ||
 	    pid_cursor_peek(c->init, &next) < 0)
 		return true;
 	return next >= first ? pid >= first && pid < next : pid >= first || pid < next;
@@ -542,14 +542,14 @@ static bool is_placeholder(const struct job_copy *c, uint32_t pid)
 	_cleanup_free_ char *comm = NULL;
 
 	return pid == c->spec->parent_pid &&
-	       file_read_at(AT_FDCWD, proc_path(c->init, "root/proc/%u/comm", pid).s, 32, &comm,
+	       file_read_at(AT_FDCWD, job_copy_proc_path(c, pid, "comm").s, 32, &comm,
 			    NULL) == 0 &&
 	       strcmp(comm, INIT_PLACEHOLDER_NAME "\n") == 0;
 }
 
 static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 {
-	const bool is_group = c->spec->automatic && (pid_t)call->args[0] < 0;
+	const bool is_group = !c->spec->detach && (pid_t)call->args[0] < 0;
 	const uint32_t pid = is_group ? -(uint32_t)call->args[0] : (uint32_t)call->args[0];
 	uid_t uid;
 
@@ -585,7 +585,7 @@ static void judge_group(struct trial *t)
 	const struct held_call *call = t->call;
 	const uint32_t first = t->copy->spec->pid, pid = (uint32_t)call->args[0];
 	const uint32_t shared =
-		inner_number(proc_path(t->copy->init, "root/proc/%u/status", first), "\nNSpgid:\t");
+		inner_number(job_copy_proc_path(t->copy, first, "status"), "\nNSpgid:\t");
 	const struct proc_path own = proc_path(call->tid, "status");
 	uid_t uid;
 

@@ -92,7 +92,7 @@ static bool kill_process(const struct job_copy *c, pid_t pid)
 {
 	_cleanup_(target_done) struct target t = {.dir = -1};
 
-	if (!target_open(c, proc_path(c->init, "root/proc/%d", (int)pid), &t) || !t.is_deputy)
+	if (!target_open(c, job_copy_proc_path(c, (uint32_t)pid, ""), &t) || !t.is_deputy)
 		return false;
 	ask_deputy(&t, DEPUTY_KILL_PROCESS);
 	return true;

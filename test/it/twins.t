@@ -1,0 +1,114 @@
+#!/bin/bash
+# Checks that programs at home find and signal each process of a job by its PID.
+# everyday: ps, pgrep and kill, at home and away; groups; moves; ends; crashes of mosixd and of the helper; other users
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/family.sh"
+lab_need 2
+unbalanced
+
+# The worker notes its PID, and then each SIGUSR1 and SIGTERM.
+tools='soon() { for _ in {1..500}; do eval "$1" && return; sleep 0.02; done; echo "never: $1"; return 1; }
+shows() { soon "[ \"\$(ps -o $1= -p $2 | xargs)\" = \"$3\" ]"; }
+program worker /usr/bin/python3 <<<"import os, signal, sys
+signals = {signal.SIGUSR1, signal.SIGTERM}
+signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+os.symlink(str(os.getpid()), sys.argv[1]); open(sys.argv[1] + \".log\", \"w\")
+while True:
+    number = signal.sigwait(signals)
+    print(number.name, file=open(sys.argv[1] + \".log\", \"a\"))
+    if number == signal.SIGTERM: break"
+pid() { await "$1.log"; readlink "$1"; }'
+gives() { assert_eq "$({ echo "$tools"; cat; } | family | xargs -d '\n')" "$1"; }
+
+child() { # NODE
+	gives 'alice SIGUSR1 SIGTERM gone' <<-SH
+		mosix-run -n $1 sh -c 'worker a "two words"; : >ended; await go' & job=\$!
+		a=\$(pid a); shows comm \$a worker
+		ps -o user= -p \$a
+		pgrep -f 'worker a two words' | grep -qx \$a
+		kill -USR1 \$a; soon '[ -s a.log ]'; kill \$a; await ended; cat a.log
+		soon '! kill -0 \$a 2>/dev/null'; echo gone; : >go; wait \$job
+	SH
+}
+try "a child has its PID, user, name and arguments at home, and gets signals by it" child n2
+try "... also if the job is at home" child home
+
+detached() {
+	gives 'SIGTERM SIGTERM SIGUSR1 SIGTERM' <<-'SH'
+		job=$(mosix-run -d -n n2 bash -c 'worker a & (setsid sh -c "worker b & worker c &"); exec -a renamed sleep 999')
+		a=$(pid a) b=$(pid b) c=$(pid c); shows comm $a worker; shows comm $b worker; shows comm $c worker
+		soon 'first=$(pgrep -fx "renamed 999")'; shows pgid $a $first
+		soon 'group=$(ps -o pgid= -p $b | xargs); [ $group != $b ] && [ $group = $(ps -o pgid= -p $c) ]'
+		kill -- -$group; soon '[ -s b.log -a -s c.log ]'; cat b.log c.log
+		kill -USR1 $a; soon '[ -s a.log ]'; kill -- -$first; mosixctl wait $job >/dev/null || true; cat a.log
+		pgrep -x worker || true
+	SH
+}
+try "a detached job's processes keep their groups and new names, and are gone when it has ended" detached
+
+stops() {
+	gives '137' <<-'SH'
+		mosix-run -n n2 sh -c 'worker a & a=$!; is() { until grep -q "^State:.$1" /proc/$a/status; do sleep 0.02; done; }
+			is T; : >stopped; is S; : >continued; wait $a; echo $?' 2>/dev/null & job=$!
+		a=$(pid a); shows comm $a worker
+		kill -STOP $a; await stopped; kill -CONT $a; await continued
+		mosixctl freeze $job >/dev/null; kill -KILL $a; shows state $a Z
+		mosixctl continue $job >/dev/null; wait $job; ! kill -0 $a 2>/dev/null
+	SH
+}
+try "SIGSTOP, SIGCONT and SIGKILL arrive, and a killed process keeps its PID until it has died" stops
+
+moves() {
+	gives 6 <<-'SH'
+		mosix-run -n home sh -c 'worker a; exit' & job=$!
+		a=$(pid a); shows comm $a worker
+		(until [ -e end ]; do kill -0 $a; sleep 0.002; done) & watcher=$!
+		for node in n2 n1 n2 n1 n2; do
+			mosixctl migrate -q $job $node & sleep 0.0$((RANDOM % 10)); kill -USR1 $a; wait $!
+			soon "[ \$(wc -l <a.log) = $((++count)) ]"
+		done
+		: >end; wait $watcher; kill $a; wait $job; wc -l <a.log
+	SH
+}
+try "a PID lasts through moves, which neither lose nor repeat its signals" moves
+
+many() {
+	gives 200 <<-'SH'
+		mosix-run -n n2 bash -c 'for i in {1..200}; do { sleep 998 || echo $? >>ends; } 2>/dev/null & done; wait' & job=$!
+		soon '[ $(pgrep -cfx "sleep 998") = 200 ]'; pkill -fx 'sleep 998'; wait $job; grep -cx 143 ends
+	SH
+}
+try "pkill ends 200 processes on another node" many
+
+from_job() {
+	gives 'SIGUSR1 SIGUSR1 SIGTERM' <<-'SH'
+		setsid sh -c 'worker a; exit' & group=$!; pid a >/dev/null
+		for node in home n2; do
+			mosix-run -n $node bash -c "trap '' USR1; kill -USR1 -- -$group"; soon "[ \$(wc -l <a.log) = $((++count)) ]"
+		done 2>/dev/null
+		mosix-run -n n2 bash -c "kill -- -$group"; soon 'grep -q TERM a.log'; cat a.log
+	SH
+}
+try "a job signals a process group of its home" from_job
+
+as() { lab sh -u "$1" n1 "${@:2}"; }
+twin_of_sleep() { as alice pgrep -fx 'sleep 997'; }
+crashes() {
+	local job pid
+	job=$(as alice mosix-run -d -n n2 sh -c 'sleep 997; exit 7')
+	wait_for 5 twin_of_sleep
+	pid=$(twin_of_sleep)
+	fails as bob kill "$pid"
+	fails as alice cat "/proc/$pid/maps"
+	lab sh n1 pkill -KILL -x mosix-twins
+	wait_for 5 log_has n1 'mosix-twins has ended'
+	wait_for 5 twin_of_sleep
+	lab sh n1 systemctl stop mosixd
+	as alice kill "$pid"
+	lab sh n1 systemctl start mosixd
+	assert_status 7 as alice mosixctl wait "$job"
+	fails twin_of_sleep
+}
+try "only its user can signal it; PIDs outlast the helper's death, and signals that of mosixd" crashes
