@@ -28,6 +28,7 @@
 #include "common/net/message.h"
 #include "common/system/child.h"
 #include "common/system/cpu_mask.h"
+#include "common/system/own_proc.h"
 #include "common/system/proc.h"
 
 #define HANG_SECONDS 10
@@ -82,6 +83,26 @@ static bool has_equal(const struct mount_table *table, const struct mountinfo *m
 			return true;
 	}
 	return false;
+}
+
+/* The order stays, because all lines in /proc that are kept lose the same prefix. */
+bool later_mounts_skip_served_proc(struct mount_table *job)
+{
+	size_t count = 0;
+
+	if (!mount_table_at(job, OWN_PROC))
+		return false;
+	for (struct mountinfo *m = job->lines; m < job->lines + job->count; m++) {
+		if (path_is_within(m->point, OWN_PROC)) {
+			(void)own_proc_unhide((char *)m->point, strlen(m->point));
+			m->shared = is_cover(m);
+		} else if (path_is_within(m->point, "/proc")) {
+			continue;
+		}
+		job->lines[count++] = *m;
+	}
+	job->count = count;
+	return true;
 }
 
 bool later_mounts_hides_nothing(const char *point)
@@ -294,6 +315,7 @@ struct update {
 	struct mount_table home_before, of_job, home_after;
 	Mosix__MountRules *rules;
 	int mountinfo; /* of the job */
+	bool has_served_proc;
 };
 
 static void update_done(struct update *u)
@@ -311,6 +333,16 @@ static int open_in(int ns, const char *path)
 	return setns(ns, CLONE_NEWNS) < 0
 		       ? -errno
 		       : open_resolved(AT_FDCWD, path, O_PATH, RESOLVE_NO_SYMLINKS);
+}
+
+static int open_in_job(const struct update *u, const char *path)
+{
+	char hidden[PATH_MAX];
+
+	if (!u->has_served_proc || !path_is_within(path, "/proc"))
+		return open_in(u->job->ns, path);
+	snprintf(hidden, sizeof(hidden), OWN_PROC "%s", path + strlen("/proc"));
+	return open_in(u->job->ns, hidden);
 }
 
 /*
@@ -383,7 +415,7 @@ static int add_mount(const struct update *u, const struct mountinfo *m)
 	if (tree < 0 || set_attributes(u, tree, is_automounter(m) ? MS_SLAVE : MS_PRIVATE) < 0 ||
 	    set_attributes(u, tree, MS_SHARED) < 0)
 		return -errno;
-	target = open_in(u->job->ns, m->point);
+	target = open_in_job(u, m->point);
 	if (target < 0)
 		return target;
 	return move_mount(tree, "", target, "", by_descriptors) < 0 ? -errno : 1;
@@ -413,7 +445,7 @@ static void remove_mount(const struct update *u, const struct mountinfo *m)
 {
 	const char *name = strrchr(m->point, '/') + 1;
 	_cleanup_free_ char *parent = strndup(m->point, (size_t)(name - m->point));
-	_cleanup_fd_ int dir = parent ? open_in(u->job->ns, parent) : -1;
+	_cleanup_fd_ int dir = parent ? open_in_job(u, parent) : -1;
 
 	if (dir >= 0 && find_type(dir, name, m) && fchdir(dir) == 0)
 		(void)umount2(name, UMOUNT_NOFOLLOW);
@@ -424,7 +456,7 @@ static void adjust_flags(const struct update *u, const struct mountinfo *m)
 {
 	const uint64_t want = wanted_flags(u->rules, m), have = flags_of_mount(m);
 	struct mount_attr set = {.attr_set = want & ~have}, clear = {.attr_clr = have & ~want};
-	_cleanup_fd_ int fd = want == have ? -1 : open_in(u->job->ns, m->point);
+	_cleanup_fd_ int fd = want == have ? -1 : open_in_job(u, m->point);
 
 	if (fd < 0 || !find_type(fd, "", m))
 		return;
@@ -457,8 +489,12 @@ static int add_bind(const struct update *u, const Mosix__MountRule *rule)
 
 static int read_job(struct update *u)
 {
+	int r;
+
 	mount_table_done(&u->of_job);
-	return mount_table_read_fd(&u->of_job, u->mountinfo);
+	r = mount_table_read_fd(&u->of_job, u->mountinfo);
+	u->has_served_proc = later_mounts_skip_served_proc(&u->of_job);
+	return r;
 }
 
 static int update_away(struct update *u)

@@ -34,7 +34,9 @@ enum later_mounts_difference {
 /* True if @point is one of the directories that Linux keeps empty for a mount, or lies in one. */
 bool later_mounts_hides_nothing(const char *point);
 
-/* Returns the flags of enum later_mounts_difference. */
+/* Makes the table look as if the job had only the kernel's /proc. Returns false if it has. */
+bool later_mounts_skip_served_proc(struct mount_table *job);
+/* Returns the flags of enum later_mounts_difference, for such a table. */
 unsigned int later_mounts_compare(const struct mount_table *home, const struct mount_table *job);
 /* The same for a job on another @node. Its home has the @rules, which may be NULL. */
 unsigned int later_mounts_compare_away(const Mosix__MountRules *rules,

@@ -83,6 +83,7 @@ static const struct rule rules[] = {
 	ALWAYS(setsockopt),
 	ALWAYS(getsockopt),
 	ALWAYS(kill),
+	ALWAYS(pidfd_open),
 	ALWAYS(semget),
 	ALWAYS(semctl),
 	ALWAYS(shmdt),

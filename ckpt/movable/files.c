@@ -20,6 +20,7 @@
 #include "common/files/mount_point.h"
 #include "common/number.h"
 #include "common/system/cpu_mask.h"
+#include "common/system/own_proc.h"
 
 #define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
 
@@ -109,6 +110,13 @@ static bool is_left_to_deputy(const struct movable_job *job, const struct holdin
 	return false;
 }
 
+static bool is_served(const struct look *l, const struct statx *st)
+{
+	const struct mountinfo *m = mount_table_by_id(&l->mounts, st->stx_mnt_id);
+
+	return m && strcmp(m->type, SERVED_PROC_TYPE) == 0;
+}
+
 /* Returns -ESRCH if the process no longer holds the file. */
 static int check_path(struct look *l, struct holding *h, const char *name)
 {
@@ -134,6 +142,10 @@ static int check_path(struct look *l, struct holding *h, const char *name)
 		look_report(l, RESOURCE_LARGE_DELETED, h, NULL);
 	else if (S_ISDIR(st.stx_mode) && !st.stx_nlink && strstr(name, PROC_DELETED))
 		look_report(l, RESOURCE_DELETED_DIRECTORY, h, NULL);
+	else if (is_served(l, &st) && h->kind != HOLDS_DESCRIPTOR)
+		look_report(l, RESOURCE_SERVED_PROC, h, NULL);
+	else if (is_served(l, &st))
+		return 0; /* the guest waits for a moment at which it is closed */
 	else if (has_prefix(name, "/proc/") && strstr(name, "/task/"))
 		look_report(l, RESOURCE_THREAD_FILE, h, NULL);
 	else if (has_prefix(name, CPU_TOPOLOGY_DIR "/cpu/") &&

@@ -131,6 +131,8 @@ static const struct {
 		"{process} has {file} {use}: deleted directories cannot move, stop using it."},
 	[RESOURCE_THREAD_FILE] = {ALWAYS(REFUSES),
 		"{process} has {file} {use}: files of threads cannot move, close it."},
+	[RESOURCE_SERVED_PROC] = {ALWAYS(REFUSES),
+		"{process} has {file} {use}, which cannot move: leave it."},
 	/* criu opens it before the next copy's files of CPUs are covered (job/cpus/seen_cpus.h). */
 	[RESOURCE_CPU_FILE] = {FOR(0, REFUSES, REFUSES, 0),
 		"{process} has {file} {use}, which a node with other CPUs may lack: close it."},

@@ -30,6 +30,7 @@
 #include "ckpt/preload/user_paths.h"
 #include "ckpt/preload/worker_files.h"
 #include "common/fd.h"
+#include "common/system/own_proc.h"
 #include "common/word_list.h"
 
 /*
@@ -116,6 +117,15 @@ REPLACE(__open64_2, const char *path, int flags)
 REPLACE(__openat64_2, int dir, const char *path, int flags)
 {
 	return open_file(dir, path, flags, 0);
+}
+
+/* A restore opens the job's files in /proc before that is served. */
+ssize_t replace_readlink(const char *path, char *ret, size_t size) __asm__("readlink");
+ssize_t replace_readlink(const char *path, char *ret, size_t size)
+{
+	const ssize_t length = syscall(SYS_readlink, path, ret, size);
+
+	return length < 0 ? length : (ssize_t)own_proc_unhide(ret, (size_t)length);
 }
 
 REPLACE(creat64, const char *path, mode_t mode)

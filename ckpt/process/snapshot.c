@@ -15,6 +15,7 @@
 #include "common/fd.h"
 #include "common/files/identity.h"
 #include "common/system/mountinfo.h"
+#include "common/system/own_proc.h"
 
 #define HOLDINGS_MAX (1u << 22)    /* no look at more would end within its time limit */
 #define KEPT_BYTES_MAX (32u << 20) /* of names and attributes; further ones are read each time */
@@ -407,6 +408,7 @@ const char *holding_name(struct holding *h)
 	len = readlink(holding_link(h).s, name, sizeof(name));
 	if (len < 0)
 		return NULL;
+	len = (ssize_t)own_proc_unhide(name, (size_t)len);
 	if (!take_room(s, (size_t)len + 1)) {
 		if (s->unkept)
 			free(steal_ptr(s->unkept->name));

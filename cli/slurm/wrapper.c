@@ -18,6 +18,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/number.h"
+#include "common/system/own_proc.h"
 
 #define PIECE_BYTES 65536 /* of the script in one variable; Linux takes twice that */
 #define FIRST_OWN_FD 100  /* above those that scripts name */
@@ -181,7 +182,7 @@ static char *store_script(void)
 /* Each srun passes the signal on to its tasks. */
 static void signal_steps(int signal)
 {
-	_cleanup_dir_ DIR *proc = opendir("/proc");
+	_cleanup_dir_ DIR *proc = opendir(own_proc_path());
 
 	for (const struct dirent *d; proc && (d = readdir(proc));) {
 		const pid_t pid = (pid_t)number_parse(d->d_name, 1, INT_MAX);

@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/fd.h"
 #include "common/number.h"
+#include "common/system/own_proc.h"
 #include "common/system/proc.h"
 
 bool proc_file_describe(struct proc_file *file)
@@ -94,7 +95,7 @@ static int walk_others(int (*walk)(pid_t pid, struct walk *w), struct walk w)
 	const pid_t self = getpid();
 	_cleanup_dir_ DIR *d = NULL;
 	const struct dirent *e;
-	int r = fd_opendir(AT_FDCWD, "/proc", &d);
+	int r = fd_opendir(AT_FDCWD, own_proc_path(), &d);
 
 	while (r == 0 && (e = readdir(d))) {
 		const pid_t pid = (pid_t)number_parse(e->d_name, 1, INT32_MAX);

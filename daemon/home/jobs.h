@@ -114,7 +114,7 @@ struct job_signals {
 	unsigned int held; /* the newest ones, which wait for a barrier of /mfs */
 	uint8_t list[JOB_SIGNALS_MAX];
 	uint32_t pids[JOB_SIGNALS_MAX]; /* not 0: list[i] is only for this process */
-	uint64_t to_all; /* bit i: list[i] is for all processes */
+	uint64_t to_all;                /* bit i: list[i] is for all processes */
 	/* A SIGSTOP has had no SIGCONT since. */
 	bool awaits_cont;
 	bool has_sent_stop; /* the same, even if somebody else has continued the deputy */

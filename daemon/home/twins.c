@@ -108,9 +108,9 @@ static void on_signal(struct mosixd *d, Mosix__Kill *m)
 static int on_frame(struct conn *c, struct chan_frame *f)
 {
 	const bool is_signal = f->type == MOSIX__MSG_TYPE__MSG_TWIN_SIGNAL;
-	_cleanup_(msg_freep) void *m = msg_unpack(
-		is_signal ? &mosix__kill__descriptor : &mosix__process_list__descriptor, f->body,
-		f->len);
+	_cleanup_(msg_freep) void *m =
+		msg_unpack(is_signal ? &mosix__kill__descriptor : &mosix__process_list__descriptor,
+			   f->body, f->len);
 
 	if (!m)
 		return -EPROTO;

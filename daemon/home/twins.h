@@ -15,8 +15,8 @@ void twins_stop(struct mosixd *d);
 /* Handles MSG_PROCESS_LIST. */
 int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m);
 /*
- * Returns true if the job still has twins. They end first, so that nobody who has waited for the job
- * finds one. jobs_on_exited() then gets @m again.
+ * Returns true if the job still has twins. They end first, so that nobody who has waited for the
+ * job finds one. jobs_on_exited() then gets @m again.
  */
 bool twins_delay_end(struct job *j, const Mosix__GuestExited *m);
 /* Ends the job's twins without waiting. */

@@ -11,6 +11,7 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
+#include "common/system/own_proc.h"
 #include "job/init/init.h"
 #include "policy/pid_blocks.h"
 
@@ -91,7 +92,7 @@ bool pid_range_read_limits(uint32_t *ret_max, uint32_t *ret_last)
 
 size_t pid_ranges_propose(Mosix__PidRange ret[JOB_PID_RANGES_MAX])
 {
-	_cleanup_fd_ int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	_cleanup_fd_ int proc = open(own_proc_path(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	uint32_t random[JOB_PID_RANGES_MAX], count, starts, max, last;
 	struct candidate list[JOB_PID_RANGES_MAX] = {0};
 

@@ -20,7 +20,7 @@ struct sent {
 struct kill_orders {
 	const struct job_copy *copy;
 	struct daemon_connection *daemon;
-	struct sent sent[ASKERS_MAX];   /* the newest first */
+	struct sent sent[ASKERS_MAX]; /* the newest first */
 	size_t count;
 };
 

@@ -51,6 +51,8 @@
 #include "job/guest/keeper.h"
 #include "job/guest/lent_pipes.h"
 #include "job/guest/measure/lister.h"
+#include "job/guest/proc/of_home.h"
+#include "job/guest/proc/served.h"
 #include "job/guest/system_log.h"
 #include "job/guest/tether/stat_calls.h"
 
@@ -321,7 +323,8 @@ int guest_job_take_proc(void *arg, pid_t init, struct err *e)
 
 	fd_close(g->copy.proc);
 	g->copy.proc = open(proc_path(init, "root/proc").s, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-	return g->copy.proc < 0 ? err_sys(e, -errno, "cannot open the job's /proc") : 0;
+	return g->copy.proc < 0 ? err_sys(e, -errno, "cannot open the job's /proc")
+				: served_proc_attach(init, e);
 }
 
 /* Starts the init of a borrowed process. We keep the job's ends of its pipes open in its place. */
@@ -1005,9 +1008,10 @@ static int kill_and_reap(struct guest *g)
 {
 	const int64_t deadline = clock_ms() + JOB_KILL_MS;
 
-	/* In this order, so that no process lives to see its write fail. */
-	if (relayed_files_exist(g->relayed))
+	/* In this order, so that no process lives to see its call fail. */
+	if (relayed_files_exist(g->relayed) || served_proc_is_attached())
 		(void)cgroup_kill(g->copy.cgroup, 0);
+	of_home_end();
 	relayed_files_end(g->relayed);
 	output_barrier_end(g->barrier);
 	do {

@@ -25,6 +25,7 @@
 #include "job/guest/carried/travel.h"
 #include "job/guest/children.h"
 #include "job/guest/guest.h"
+#include "job/guest/proc/served.h"
 #include "job/guest/standby.h"
 
 #define DAEMON_FD 3
@@ -74,6 +75,8 @@ static void take_over(void *arg)
 	(void)prctl(PR_SET_NAME, "mosix-guest");
 	if (r == 0)
 		r = tether_take_over(g->tether);
+	if (r == 0)
+		r = served_proc_take_over();
 	if (r < 0) {
 		log_err("Job %s: mosix-standby cannot replace its guest: %s",
 			jobid_str(g->copy.job).s, strerror(-r));
@@ -239,6 +242,7 @@ static int setup_guest(struct guest *g, struct err *e)
 		return err_sys(e, r, "descriptor 3 is not a connection to mosixd");
 	if (!create_modules(g))
 		return err_set(e, -ENOMEM, "out of memory");
+	served_proc_prepare(&g->copy, g->daemon);
 	guest_job_init(g);
 	guest_source_init(g);
 	guest_step_init();

@@ -52,6 +52,7 @@ static unsigned int difference(const struct mount_watch *w, pid_t init)
 	if (!init || mount_table_read(&job, init) < 0 ||
 	    mount_table_read_fd(&node, w->mountinfo) < 0)
 		return 0;
+	(void)later_mounts_skip_served_proc(&job);
 	if (job_copy_is_at_home(w->copy))
 		return later_mounts_compare(&node, &job);
 	rules = mount_rules_load(jobid_home(w->copy->job));

@@ -11,10 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/mount.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -30,7 +28,6 @@
 #define DIR_INODE 2
 #define FIRST_INODE 3 /* that of a file is its stream plus this */
 #define BUFFER_BYTES (RELAYED_PART_MAX + FUSE_MIN_READ_BUFFER)
-#define PAGE_BYTES 4096
 /* stdio takes this for its buffer. If it mixes with standard error, it must be as on a disk. */
 #define BLOCK_BYTES 65536
 #define MIXED_BLOCK_BYTES 4096
@@ -38,10 +35,7 @@
 bool relayed_mount_reply(const struct relayed_mount *m, uint64_t id, int error, const void *body,
 			 size_t len)
 {
-	struct fuse_out_header head = {(uint32_t)(sizeof(head) + len), error, id};
-	const struct iovec parts[] = {{&head, sizeof(head)}, {(void *)body, len}};
-
-	return writev(m->io.fd, parts, ARRAY_SIZE(parts)) > 0;
+	return fuse_device_reply(m->io.fd, id, error, body, len);
 }
 
 static struct fuse_attr describe(const struct relayed_mount *m, uint64_t inode, uint64_t size)
@@ -100,27 +94,7 @@ static void look_up(const struct relayed_mount *m, const struct fuse_in_header *
 
 static void answer(const struct relayed_mount *m, const struct fuse_in_header *h)
 {
-	static const struct fuse_statfs_out disk = {
-		.st = {.bsize = PAGE_BYTES, .namelen = NAME_MAX}};
-	static const struct fuse_init_out terms = {
-		.major = FUSE_KERNEL_VERSION,
-		.minor = FUSE_KERNEL_MINOR_VERSION,
-		.flags = FUSE_BIG_WRITES | FUSE_MAX_PAGES | FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS,
-		.max_write = RELAYED_PART_MAX,
-		.max_pages = RELAYED_PAGES,
-	};
-
 	switch (h->opcode) {
-	case FUSE_FORGET:
-	case FUSE_BATCH_FORGET:
-	case FUSE_INTERRUPT:
-		break;
-	case FUSE_INIT:
-		(void)relayed_mount_reply(m, h->unique, 0, &terms, sizeof(terms));
-		break;
-	case FUSE_STATFS:
-		(void)relayed_mount_reply(m, h->unique, 0, &disk, sizeof(disk));
-		break;
 	case FUSE_LOOKUP:
 		look_up(m, h);
 		break;
@@ -133,7 +107,10 @@ static void answer(const struct relayed_mount *m, const struct fuse_in_header *h
 		(void)relayed_mount_reply(m, h->unique, -ENOLCK, NULL, 0);
 		break;
 	default:
-		(void)relayed_mount_reply(m, h->unique, -ENOSYS, NULL, 0);
+		fuse_device_answer(m->io.fd, h,
+				   FUSE_BIG_WRITES | FUSE_MAX_PAGES | FUSE_POSIX_LOCKS |
+					   FUSE_FLOCK_LOCKS,
+				   RELAYED_PART_MAX);
 	}
 }
 
@@ -167,32 +144,10 @@ static void on_request(struct ev_loop *loop, ev_io *w, int revents)
 		ev_io_stop(loop, w);
 }
 
-/* Returns the root of the mount, or a negative errno. */
-static int mount_detached(int device)
-{
-	_cleanup_fd_ int fs = fsopen("fuse", FSOPEN_CLOEXEC);
-	char number[16];
-	const char *const options[][2] = {
-		{"fd", number}, {"rootmode", "40000"}, {"user_id", "0"}, {"group_id", "0"}};
-	int root;
-
-	snprintf(number, sizeof(number), "%d", device);
-	for (size_t i = 0; i < ARRAY_SIZE(options); i++)
-		if (fs < 0 ||
-		    fsconfig(fs, FSCONFIG_SET_STRING, options[i][0], options[i][1], 0) < 0)
-			return -errno;
-	if (fsconfig(fs, FSCONFIG_SET_FLAG, "allow_other", NULL, 0) < 0 ||
-	    fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) < 0)
-		return -errno;
-	root = fsmount(fs, FSMOUNT_CLOEXEC,
-		       MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC);
-	return root < 0 ? -errno : root;
-}
-
 int relayed_mount_start(struct relayed_mount *m)
 {
 	_cleanup_fd_ int device = open("/dev/fuse", O_RDWR | O_NONBLOCK | O_CLOEXEC);
-	_cleanup_fd_ int root = device < 0 ? -errno : mount_detached(device);
+	_cleanup_fd_ int root = device < 0 ? -errno : fuse_device_mount(device, "mosix-output");
 
 	if (root < 0)
 		return root;

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The FUSE mount of the relayed files (relayed_files.h). It is attached nowhere, so only the
- * descriptors of the job lead to it. This module answers what needs no deputy. It does without
- * libfuse, because each job would pay for loading that.
+ * descriptors of the job lead to it. This module answers what needs no deputy.
  */
 #ifndef MOSIX_JOB_GUEST_RELAYED_MOUNT_H
 #define MOSIX_JOB_GUEST_RELAYED_MOUNT_H
 
 #include <ev.h>
-#include <linux/fuse.h>
 
+#include "job/guest/fuse_device.h"
 #include "job/guest/streams.h"
 
 #define RELAYED_PART_MAX (1u << 20) /* the kernel cuts a longer write into parts */

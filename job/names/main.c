@@ -23,6 +23,7 @@
 #include "common/version.h"
 #include "job/names/dns.h"
 #include "job/names/nscd.h"
+#include "job/names/processes.h"
 #include "proto/mosix.pb-c.h"
 
 #define DAEMON_FD 3
@@ -95,6 +96,8 @@ static void *answer_lookup(void *arg)
 		write_log(&reply);
 	else if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_DNS)
 		p.failed = !dns_ask(reply.data.data, reply.data.len, &p) || p.failed;
+	else if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_PROCESS)
+		p.failed = !processes_answer(reply.data.data, reply.data.len, &p) || p.failed;
 	else if (nscd_parse(reply.data.data, reply.data.len, &q) == 0)
 		nscd_answer(&q, &p);
 	reply.data = (ProtobufCBinaryData){p.len, p.data};
@@ -170,8 +173,9 @@ const char *argp_program_version = "mosix-names " MOSIX_VERSION;
 
 int main(int argc, char **argv)
 {
-	static const struct argp argp = {.doc = "Looks up users, groups and hosts for MOSIX jobs. "
-						"Started by mosixd, not by hand."};
+	static const struct argp argp = {
+		.doc = "Looks up users, hosts and processes for MOSIX jobs. "
+		       "Started by mosixd, not by hand."};
 	static struct chan *input;
 	struct chan_frame f;
 

@@ -24,8 +24,8 @@
 
 constexpr int LISTENER = 3;
 constexpr int TICK_MS = 20;
-constexpr uint64_t RIGHTS = CAP_BIT(CAP_SETUID) | CAP_BIT(CAP_SETGID) | CAP_BIT(CAP_KILL) |
-			    CAP_BIT(CAP_SYS_PTRACE);
+constexpr uint64_t RIGHTS =
+	CAP_BIT(CAP_SETUID) | CAP_BIT(CAP_SETGID) | CAP_BIT(CAP_KILL) | CAP_BIT(CAP_SYS_PTRACE);
 
 static void on_list(struct chan *mosixd, const struct chan_frame *f)
 {

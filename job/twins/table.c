@@ -170,7 +170,8 @@ void table_take_signals(void)
 	if (!look_at(P_ALL, 0, WEXITED | WNOWAIT).si_pid)
 		return;
 	HASH_ITER (hh, twins, t, next) {
-		const int code = t->is_killed ? 0 : look_at(P_PID, t->pid, WEXITED | WNOWAIT).si_code;
+		const int code =
+			t->is_killed ? 0 : look_at(P_PID, t->pid, WEXITED | WNOWAIT).si_code;
 
 		if (code == CLD_EXITED) {
 			remove_twin(t);

@@ -20,6 +20,7 @@
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
 #include "common/number.h"
+#include "common/system/own_proc.h"
 #include "common/system/proc.h"
 
 #define CALLERS_MAX 16
@@ -99,7 +100,7 @@ static bool is_among(pid_t pid, const pid_t *list, size_t count)
 
 enum file_sharers open_file_sharers(int fd)
 {
-	_cleanup_dir_ DIR *proc = opendir("/proc");
+	_cleanup_dir_ DIR *proc = opendir(own_proc_path());
 	pid_t line[CALLERS_MAX + 1] = {getpid()}, pid = getppid();
 	const struct dirent *entry;
 	struct proc_stat st;

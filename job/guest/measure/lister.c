@@ -99,11 +99,12 @@ static bool describe(struct process_record *r, size_t room)
 	ssize_t length;
 	int threads;
 
-	if (read_file(r->pid, "stat", stat, sizeof(stat) - 1) < 0 ||
-	    !(name = strchr(stat, '(')) || !(name_end = strrchr(name, ')')) ||
+	if (read_file(r->pid, "stat", stat, sizeof(stat) - 1) < 0 || !(name = strchr(stat, '(')) ||
+	    !(name_end = strrchr(name, ')')) ||
 	    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel's text */
-	    sscanf(name_end, ") %c %*s %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d",
-		   &state, &r->group, &threads) != 3 ||
+	    sscanf(name_end,
+		   ") %c %*s %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d", &state,
+		   &r->group, &threads) != 3 ||
 	    (strchr("ZX", state) && threads <= 1))
 		return false;
 	*name_end = '\0';
@@ -157,8 +158,8 @@ static void look_in(double seconds)
 static bool send_list(const uint8_t *list, size_t length)
 {
 	Mosix__ProcessList m = MOSIX__PROCESS_LIST__INIT;
-	const bool has_changed =
-		length != lister.sent.len || (length && memcmp(list, lister.sent.data, length) != 0);
+	const bool has_changed = length != lister.sent.len ||
+				 (length && memcmp(list, lister.sent.data, length) != 0);
 
 	if (!has_changed && !lister.repeats)
 		return false;

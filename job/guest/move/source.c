@@ -39,6 +39,8 @@
 #include "job/guest/move/later_writes.h"
 #include "job/guest/move/move.h"
 #include "job/guest/move/obstacles.h"
+#include "job/guest/proc/of_home.h"
+#include "job/guest/proc/served.h"
 #include "job/guest/system_log.h"
 
 #define GIVE_UP_SECONDS 2.0
@@ -587,7 +589,7 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 				      tether_needs_home() && !job_copy_is_saving(&g->copy) &&
 					      source.to.node == jobid_home(g->copy.job));
 	if (!tether_lets_go(g->tether, &of_guest.why) ||
-	    !relayed_files_let_go(g->relayed, &of_guest.why)) {
+	    !relayed_files_let_go(g->relayed, &of_guest.why) || !of_home_lets_go(&of_guest.why)) {
 		m = &of_guest;
 	} else if (awaits_unlock(&g->copy, m)) {
 		of_guest.kind = MOMENT_DOUBT;
@@ -823,7 +825,7 @@ bool guest_source_is_freezing(void)
 	return ev_is_active(&source.freezing);
 }
 
-/* A thread at the barrier, or at a relayed file, freezes only when we have answered. */
+/* A thread at the barrier, at a relayed file or in /proc freezes only when we have answered. */
 static void on_freezing(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	struct guest *g = w->data;
@@ -854,7 +856,7 @@ static void on_freezing(struct ev_loop *loop, ev_timer *w, int revents)
 static void freeze_job(struct guest *g, const struct guest_event *ev)
 {
 	const bool must_serve = relayed_files_exist(g->relayed);
-	const bool may_wait = output_barrier_may_hold(g->barrier);
+	const bool may_wait = output_barrier_may_hold(g->barrier) || served_proc_is_attached();
 	const int timeout_ms = may_wait ? QUICK_FREEZE_MS : FREEZE_MS;
 	int r;
 

@@ -370,6 +370,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		LOAD(nr),
 	};
 	const struct sock_filter signals[] = {
+		SKIP(BPF_JEQ, SYS_pidfd_open, 1, 0),
 		SKIP(BPF_JEQ, SYS_kill, 0, 7),
 		LOAD(args[0]),
 		SKIP(BPF_JGT, INT32_MAX, 5, 0), /* a process group */

@@ -530,8 +530,7 @@ static bool is_own_pid(const struct job_copy *c, uint32_t pid)
 	const uint32_t first = job_spec_first_pid(c->spec);
 	uint32_t next;
 
-	if (path_exists(job_copy_proc_path(c, pid, "").s) ||
-	    pid_cursor_peek(c->init, &next) < 0)
+	if (path_exists(job_copy_proc_path(c, pid, "").s) || pid_cursor_peek(c->init, &next) < 0)
 		return true;
 	return next >= first ? pid >= first && pid < next : pid >= first || pid < next;
 }
@@ -542,9 +541,13 @@ static bool is_placeholder(const struct job_copy *c, uint32_t pid)
 	_cleanup_free_ char *comm = NULL;
 
 	return pid == c->spec->parent_pid &&
-	       file_read_at(AT_FDCWD, job_copy_proc_path(c, pid, "comm").s, 32, &comm,
-			    NULL) == 0 &&
+	       file_read_at(AT_FDCWD, job_copy_proc_path(c, pid, "comm").s, 32, &comm, NULL) == 0 &&
 	       strcmp(comm, INIT_PLACEHOLDER_NAME "\n") == 0;
+}
+
+static bool is_in_job_namespace(const struct job_copy *c, const struct held_call *call)
+{
+	return tasks_namespace(call->tid, "pid") == tasks_namespace(c->init, "pid");
 }
 
 static bool is_for_home(const struct job_copy *c, const struct held_call *call)
@@ -556,8 +559,7 @@ static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 	/* The deputy has the rights of the job's user, which a process of root's job may have shed.
 	 */
 	if (!c->spec->pids || pid <= 1 || pid > INT32_MAX || (uint32_t)call->args[1] >= NSIG ||
-	    proc_uid(call->tid, &uid) < 0 || uid != c->spec->uid ||
-	    tasks_namespace(call->tid, "pid") != tasks_namespace(c->init, "pid"))
+	    proc_uid(call->tid, &uid) < 0 || uid != c->spec->uid || !is_in_job_namespace(c, call))
 		return false;
 	/* The caller of a restored job is not the one that it remembers. */
 	if (c->spec->restore_file && !c->spec->parent && pid == c->spec->parent_pid)
@@ -590,7 +592,7 @@ static void judge_group(struct trial *t)
 	uid_t uid;
 
 	if (!shared || proc_uid(call->tid, &uid) < 0 || uid != t->copy->spec->uid ||
-	    tasks_namespace(call->tid, "pid") != tasks_namespace(t->copy->init, "pid"))
+	    !is_in_job_namespace(t->copy, call))
 		return;
 	if (call->number == SYS_kill) {
 		if ((pid ? -pid : inner_number(own, "\nNSpgid:\t")) == shared &&
@@ -658,6 +660,10 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 			t.verdict->kind = VERDICT_DONE;
 		if (call->number == SYS_kill && !t.verdict->kind && is_for_home(c, call))
 			t.verdict->kind = VERDICT_SIGNAL;
+	} else if (call->number == SYS_pidfd_open) {
+		/* ESRCH would say that the process is dead. This makes programs use its PID. */
+		if (is_in_job_namespace(c, call) && !is_own_pid(c, (uint32_t)call->args[0]))
+			*t.verdict = (struct verdict){.kind = VERDICT_DONE, .result = -ENOSYS};
 	} else if (call->number == AWAITED_SEARCH) {
 		awaited_input_search(&ret->input, c->cgroup);
 	} else if (awaited_input_is_call(call->number)) {

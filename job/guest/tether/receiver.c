@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
-#include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,22 +15,20 @@
 
 #include "common/fd.h"
 #include "common/log.h"
+#include "job/guest/thread.h"
 
 struct receiver {
 	int epoll;
 	int queue[2];
-	sem_t runs;
 	struct received taken; /* the last entry, which the kernel writes here */
 };
 
-/* It takes no lock and allocates nothing, because the guest forks. */
-static void *receive(void *arg)
+static void receive(void *arg)
 {
 	struct receiver *r = arg;
 	struct received *entry = &r->taken;
 	struct epoll_event event;
 
-	sem_post(&r->runs);
 	for (;;) {
 		if (epoll_wait(r->epoll, &event, 1, -1) != 1)
 			continue;
@@ -46,7 +43,7 @@ static void *receive(void *arg)
 		else if (ioctl(entry->listener, SECCOMP_IOCTL_NOTIF_RECV, &entry->call) < 0)
 			continue;
 		if (TEMP_FAILURE_RETRY(write(r->queue[1], entry, sizeof(*entry))) < 0)
-			return NULL;
+			return;
 		entry->call.pid = 0;
 	}
 }
@@ -54,23 +51,13 @@ static void *receive(void *arg)
 static bool start_thread(struct receiver *r)
 {
 	const struct sched_param lowest = {.sched_priority = 1};
-	sigset_t all, before;
 	pthread_t thread;
-	int error;
 
-	sem_init(&r->runs, 0, 0);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	error = pthread_create(&thread, NULL, receive, r);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	if (error)
+	if (thread_start(receive, r, &thread) < 0)
 		return false;
 	if (pthread_setschedparam(thread, SCHED_FIFO, &lowest))
 		log_warn("This node allows no real-time thread, so signals will interrupt more of "
 			 "a job's calls (see mosix(7))");
-	pthread_detach(thread);
-	/* In a child of clone3(), glibc's setuid() waits for ever for a thread that had not run. */
-	(void)TEMP_FAILURE_RETRY(sem_wait(&r->runs));
 	return true;
 }
 

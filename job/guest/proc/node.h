@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What the two halves of the served /proc share. A node's number says all about it. */
+#ifndef MOSIX_JOB_GUEST_PROC_NODE_H
+#define MOSIX_JOB_GUEST_PROC_NODE_H
+
+#include <limits.h>
+#include <sys/stat.h>
+
+#include "job/container/job_spec.h"
+#include "job/guest/fuse_device.h"
+#include "job/names/processes.h"
+
+enum node_kind {
+	NODE_FIXED,   /* by FUSE_ROOT_ID and the number after it: /proc, and the hidden name */
+	NODE_NAME,    /* a link for a name that is no number */
+	NODE_OWN,     /* a link for a process of the job */
+	NODE_OF_HOME, /* the other fields are those of struct process_query */
+};
+
+union node {
+	uint64_t id;
+	struct {
+		uint64_t number : 22, tid : 22, file : 5, kind : 2;
+		/* The kernel keeps the text of a link with its node, so home's get ever new ones.
+		 */
+		uint64_t version : 13;
+	};
+};
+
+constexpr uint32_t NODE_NUMBER_MAX = (1 << 22) - 1;
+constexpr uint32_t NODE_VERSION_MAX = (1 << 13) - 1;
+
+/* The start of a request, as the thread passes it to the guest's loop. */
+struct passed_request {
+	struct fuse_in_header head;
+	union {
+		struct fuse_access_in access;
+		struct fuse_open_in open;
+		struct fuse_read_in read;
+		struct fuse_release_in release;
+	};
+};
+
+/* Like the kernel's, the numbers of inodes have 32 bits. */
+static inline struct fuse_attr node_describe(union node n, mode_t mode, struct process_answer a)
+{
+	return (struct fuse_attr){
+		.ino = (uint32_t)(n.tid ? n.tid : n.number) | (uint32_t)n.file << 24 |
+		       (uint32_t)n.kind << 29 | (uint32_t)(n.tid != 0) << 31,
+		.size = S_ISLNK(mode) ? PATH_MAX - 1 : 0, /* the kernel ends its text there */
+		.atime = a.time,
+		.mtime = a.time,
+		.ctime = a.time,
+		.mode = mode,
+		.nlink = 1,
+		.uid = a.uid,
+		.gid = a.gid,
+	};
+}
+
+static inline bool node_is_in_block(const Mosix__JobSpec *spec, uint32_t pid)
+{
+	return pid - spec->pids->first < spec->pids->count;
+}
+
+#endif

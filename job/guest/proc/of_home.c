@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps the requests that wait for home, and the contents of open files; see of_home.h. */
+#include "job/guest/proc/of_home.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <utlist.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "job/guest/event_loop.h"
+#include "job/guest/measure/lister.h"
+#include "job/guest/proc/node.h"
+
+constexpr double REPEAT_SECONDS = 0.5;
+constexpr size_t KEPT_BYTES_MAX = 64 << 20;
+
+struct open_file {
+	struct packer contents; /* of a directory: as FUSE_READDIR returns them */
+	bool was_read;          /* a read from the start then needs new contents */
+};
+
+struct waiting {
+	struct passed_request request;
+	ev_tstamp asked_at;
+	struct waiting *prev, *next;
+};
+
+static struct {
+	const struct job_copy *copy;
+	struct daemon_connection *daemon;
+	int device;
+	ev_io requests;
+	ev_timer repeat;
+	struct waiting *waiting;
+	size_t open_count, kept_bytes;
+} home;
+
+static bool reply(const struct passed_request *q, int error, const void *body, size_t len)
+{
+	return fuse_device_reply(home.device, q->head.unique, error, body, error ? 0 : len);
+}
+
+/* The twin of the job's own process lives a moment longer than that. */
+static bool is_own(uint32_t pid)
+{
+	return node_is_in_block(home.copy->spec, pid) || lister_has_sent((pid_t)pid);
+}
+
+/* ------------------------------------------------------------------ listings */
+
+static void add_entry(struct packer *p, const char *name, mode_t mode)
+{
+	static const uint8_t padding[sizeof(uint64_t)];
+	struct fuse_dirent entry = {
+		.ino = UINT32_MAX, .namelen = (uint32_t)strlen(name), .type = IFTODT(mode)};
+
+	entry.off = p->len + FUSE_DIRENT_SIZE(&entry);
+	pack_raw(p, &entry, FUSE_NAME_OFFSET);
+	pack_raw(p, name, entry.namelen);
+	pack_raw(p, padding, entry.off - p->len);
+}
+
+/* Adds the PIDs below @end from @of_home, which is sorted, and drops @end itself. */
+static void add_pids(struct packer *p, struct unpacker *of_home, uint32_t end, bool are_threads)
+{
+	while (of_home->len >= sizeof(uint32_t) && le_get32(of_home->data) <= end) {
+		const uint32_t pid = unpack_u32(of_home);
+		char name[16];
+
+		snprintf(name, sizeof(name), "%u", pid);
+		if (pid != end && (are_threads || !is_own(pid)))
+			add_entry(p, name, S_IFDIR);
+	}
+}
+
+/* A link has the type of its target here, so that programs take it for a process. */
+static int list_top(struct packer *p, struct unpacker *of_home)
+{
+	_cleanup_dir_ DIR *own = nullptr;
+	const int r = fd_opendir(home.copy->proc, ".", &own);
+
+	for (const struct dirent *entry; r == 0 && (entry = readdir(own));) {
+		const int64_t pid = number_parse(entry->d_name, 1, INT32_MAX);
+
+		if (pid > 0)
+			add_pids(p, of_home, (uint32_t)pid, false);
+		add_entry(p, entry->d_name, DTTOIF(entry->d_type));
+	}
+	add_pids(p, of_home, UINT32_MAX, false);
+	return r;
+}
+
+static int fill(struct open_file *f, union node n, struct unpacker *answer)
+{
+	struct packer *p = &f->contents;
+	int r = 0;
+
+	home.kept_bytes -= p->size;
+	*p = (struct packer){.data = p->data, .size = p->size};
+	if (n.kind == NODE_FIXED) {
+		r = list_top(p, answer);
+	} else if (n.file > PROCESS_THREADS) {
+		pack_raw(p, answer->data, answer->len);
+	} else {
+		add_entry(p, ".", S_IFDIR);
+		add_entry(p, "..", S_IFDIR);
+		add_pids(p, answer, UINT32_MAX, true);
+		for (size_t i = PROCESS_THREADS + (n.tid != 0); !n.file && i < PROCESS_FILES; i++)
+			if (n.tid || strcmp(process_files[i].name, "children") != 0)
+				add_entry(p, process_files[i].name, process_files[i].mode);
+	}
+	home.kept_bytes += p->size;
+	return p->failed || home.kept_bytes > KEPT_BYTES_MAX ? -ENOMEM : r;
+}
+
+/* ------------------------------------------------------------------ open files */
+
+static struct open_file *file_of(uint64_t handle)
+{
+	return (struct open_file *)(uintptr_t)handle;
+}
+
+static void close_file(struct open_file *f)
+{
+	home.kept_bytes -= f->contents.size;
+	home.open_count--;
+	free(f->contents.data);
+	free(f);
+}
+
+static void open_file(const struct passed_request *q, struct unpacker *answer)
+{
+	struct open_file *f = calloc(1, sizeof(*f));
+	const struct fuse_open_out out = {.fh = (uintptr_t)f, .open_flags = FOPEN_DIRECT_IO};
+	const int r = f ? fill(f, (union node){q->head.nodeid}, answer) : -ENOMEM;
+
+	home.open_count += f != nullptr;
+	if ((!reply(q, r, &out, sizeof(out)) || r < 0) && f)
+		close_file(f);
+}
+
+static void read_file(const struct passed_request *q)
+{
+	struct open_file *f = file_of(q->read.fh);
+	const size_t offset = MIN(q->read.offset, f->contents.len);
+	const size_t len = MIN(q->read.size, f->contents.len - offset);
+
+	f->was_read = true;
+	(void)reply(q, 0, len ? f->contents.data + offset : nullptr, len);
+}
+
+/* ------------------------------------------------------------------ requests */
+
+static void finish(const struct passed_request *q, struct process_answer a, struct unpacker *rest)
+{
+	const uint32_t opcode = q->head.opcode;
+	const union node n = {q->head.nodeid};
+	const struct fuse_attr_out out = {.attr = node_describe(n, process_files[n.file].mode, a)};
+	int r = a.error < EHWPOISON ? -(int)a.error : -EIO;
+
+	if (r == 0 && (opcode == FUSE_READ || opcode == FUSE_READDIR))
+		r = fill(file_of(q->read.fh), n, rest);
+	if (r == -ENOENT && opcode == FUSE_READ)
+		r = -ESRCH;
+	if (r < 0 || opcode == FUSE_ACCESS)
+		(void)reply(q, r, nullptr, 0);
+	else if (opcode == FUSE_GETATTR)
+		(void)reply(q, 0, &out, sizeof(out));
+	else if (opcode == FUSE_READLINK)
+		(void)reply(q, 0, rest->data, MIN(rest->len, PATH_MAX - 1));
+	else if (opcode == FUSE_OPEN || opcode == FUSE_OPENDIR)
+		open_file(q, rest);
+	else
+		read_file(q);
+}
+
+static void finish_waiting(struct waiting *w, struct process_answer a, struct unpacker *rest)
+{
+	finish(&w->request, a, rest);
+	DL_DELETE(home.waiting, w);
+	free(w);
+}
+
+static void ask_home(struct waiting *w)
+{
+	const struct fuse_in_header *h = &w->request.head;
+	const union node n = {h->nodeid};
+	struct process_query query = {n.number, n.tid, n.file,
+				      h->opcode != FUSE_GETATTR && h->opcode != FUSE_ACCESS};
+	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
+
+	if (n.kind == NODE_FIXED)
+		query = (struct process_query){.file = PROCESS_THREADS, .wants_contents = true};
+	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
+	m.job = home.copy->job;
+	m.gen = home.copy->gen;
+	m.serial = h->unique;
+	m.kind = MOSIX__LOOKUP_KIND__LOOKUP_PROCESS;
+	m.data = (ProtobufCBinaryData){sizeof(query), (uint8_t *)&query};
+	daemon_send(home.daemon, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+	w->asked_at = ev_now(event_loop);
+}
+
+void of_home_on_reply(const Mosix__NameLookup *m)
+{
+	struct unpacker u = {.data = m->data.data, .len = m->data.len};
+	struct process_answer a;
+	struct waiting *w;
+
+	unpack_copy(&u, &a, sizeof(a));
+	DL_SEARCH_SCALAR(home.waiting, w, request.head.unique, m->serial);
+	if (w && !u.failed)
+		finish_waiting(w, a, &u);
+}
+
+static bool is_killed(pid_t tid)
+{
+	_cleanup_free_ char *status = nullptr;
+
+	return proc_read(tid, "status", &status) == 0 &&
+	       number_after(status, "\nSigPnd:", 16) >> (SIGKILL - 1) & 1;
+}
+
+static void on_repeat(struct ev_loop *loop, ev_timer *timer, int revents)
+{
+	struct waiting *w, *next;
+
+	if (!home.waiting)
+		ev_timer_stop(loop, timer);
+	DL_FOREACH_SAFE (home.waiting, w, next) {
+		if (ev_now(loop) - w->asked_at < REPEAT_SECONDS)
+			continue;
+		if (is_killed((pid_t)w->request.head.pid))
+			finish_waiting(w, (struct process_answer){.error = EINTR},
+				       &(struct unpacker){});
+		else
+			ask_home(w);
+	}
+}
+
+/* Returns 0 if home must answer, and else an errno. Home looks with the rights of the job's user.
+ */
+static uint32_t find_refusal(const struct passed_request *q)
+{
+	const union node n = {q->head.nodeid};
+
+	if (q->head.uid != home.copy->spec->uid || (pid_t)q->head.pid == home.copy->init ||
+	    (n.kind == NODE_OF_HOME && is_own(n.number)))
+		return ENOENT;
+	if (q->head.opcode == FUSE_ACCESS)
+		return q->access.mask & W_OK ? EACCES : 0;
+	return q->head.opcode == FUSE_OPEN && q->open.flags & O_ACCMODE ? EACCES : 0;
+}
+
+static void take_request(const struct passed_request *q)
+{
+	const uint32_t opcode = q->head.opcode;
+	const bool reads = opcode == FUSE_READ || opcode == FUSE_READDIR;
+	struct waiting *w = nullptr;
+	uint32_t error;
+
+	if (opcode == FUSE_RELEASE || opcode == FUSE_RELEASEDIR) {
+		if (reply(q, 0, nullptr, 0))
+			close_file(file_of(q->release.fh));
+	} else if (reads && (q->read.offset || !file_of(q->read.fh)->was_read)) {
+		read_file(q);
+	} else if ((error = find_refusal(q)) || !(w = malloc(sizeof(*w)))) {
+		/* Anybody may list the job's own processes. */
+		if (q->head.nodeid == FUSE_ROOT_ID && error)
+			finish(q, (struct process_answer){}, &(struct unpacker){});
+		else
+			finish(q, (struct process_answer){.error = error ? error : ENOMEM},
+			       &(struct unpacker){});
+	} else {
+		w->request = *q;
+		DL_APPEND(home.waiting, w);
+		ask_home(w);
+		if (!ev_is_active(&home.repeat))
+			ev_timer_again(event_loop, &home.repeat);
+	}
+}
+
+static bool take_next(void)
+{
+	struct passed_request q;
+	const bool has_one = recv(home.requests.fd, &q, sizeof(q), MSG_DONTWAIT) == sizeof(q);
+
+	if (has_one)
+		take_request(&q);
+	return has_one;
+}
+
+static void on_request(struct ev_loop *loop, ev_io *w, int revents)
+{
+	(void)take_next();
+}
+
+bool of_home_lets_go(struct err *why)
+{
+	while (home.open_count && take_next())
+		;
+	return !home.open_count ||
+	       err_set(why, false, "it has /proc open, or a file of another process there");
+}
+
+void of_home_end(void)
+{
+	if (!ev_is_active(&home.requests))
+		return;
+	ev_io_stop(event_loop, &home.requests);
+	(void)shutdown(home.requests.fd, SHUT_RD);
+	while (take_next())
+		;
+	while (home.waiting)
+		finish_waiting(home.waiting, (struct process_answer){.error = ENOENT},
+			       &(struct unpacker){});
+}
+
+void of_home_start(const struct job_copy *copy, struct daemon_connection *daemon, int device,
+		   int requests)
+{
+	home.copy = copy;
+	home.daemon = daemon;
+	home.device = device;
+	ev_timer_init(&home.repeat, on_repeat, 0, REPEAT_SECONDS);
+	ev_io_init(&home.requests, on_request, requests, EV_READ);
+	ev_io_start(event_loop, &home.requests);
+}

@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Mounts the served /proc, and runs its thread; see served.h. */
+#include "job/guest/proc/served.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include "common/cleanup.h"
+#include "common/fd.h"
+#include "common/number.h"
+#include "common/system/child.h"
+#include "common/system/own_proc.h"
+#include "job/guest/proc/node.h"
+#include "job/guest/proc/of_home.h"
+#include "job/guest/thread.h"
+
+constexpr uint64_t HIDDEN_ID = FUSE_ROOT_ID + 1;
+constexpr uint32_t TRANSFER_BYTES = 4096;
+constexpr size_t NAMES_MAX = 256;
+constexpr size_t NAME_BYTES = 40;
+constexpr mode_t DIRECTORY = S_IFDIR | 0555;
+
+static struct {
+	const struct job_copy *copy;
+	int device, root, error;
+	int to_loop;
+	bool is_attached;
+	uint32_t links;                    /* of home, that were looked up */
+	char names[NAMES_MAX][NAME_BYTES]; /* by node.number */
+	union {
+		struct passed_request request; /* a successor answers it, unless its opcode is 0 */
+		char bytes[FUSE_MIN_READ_BUFFER];
+	} taken;
+} served;
+
+/* ------------------------------------------------------------------ the thread */
+
+struct link_text {
+	char s[sizeof(OWN_PROC_NAME) + NAME_BYTES];
+};
+
+static struct link_text link_of(union node n)
+{
+	struct link_text link;
+
+	if (n.kind == NODE_OWN)
+		snprintf(link.s, sizeof(link.s), OWN_PROC_NAME "/%u", (unsigned int)n.number);
+	else
+		snprintf(link.s, sizeof(link.s), OWN_PROC_NAME "/%s", served.names[n.number]);
+	return link;
+}
+
+/* A link has the owner and time of its target, and is gone with that. */
+static int describe(union node n, struct fuse_attr *ret)
+{
+	const struct link_text link = n.kind == NODE_FIXED ? (struct link_text){} : link_of(n);
+	struct stat st;
+
+	if (fstatat(served.copy->proc, link.s + sizeof(OWN_PROC_NAME), &st,
+		    AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) < 0)
+		return -ENOENT;
+	*ret = node_describe(
+		n, n.kind == NODE_FIXED ? DIRECTORY : S_IFLNK | 0777,
+		(struct process_answer){0, st.st_uid, st.st_gid, (uint32_t)st.st_mtime});
+	ret->size = strlen(link.s);
+	return 0;
+}
+
+/* Returns 0 if the kernel's /proc lacks the name. */
+static uint64_t find_name(const char *name)
+{
+	size_t i = 0;
+
+	while (i < NAMES_MAX && *served.names[i] && strcmp(served.names[i], name) != 0)
+		i++;
+	if (i == NAMES_MAX || strlen(name) >= NAME_BYTES ||
+	    faccessat(served.copy->proc, name, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
+		return 0;
+	strlcpy(served.names[i], name, NAME_BYTES);
+	return (union node){.kind = NODE_NAME, .number = (uint8_t)i}.id;
+}
+
+static int64_t parse_pid(const char *name)
+{
+	return *name == '0' ? -EINVAL : number_parse(name, 1, NODE_NUMBER_MAX);
+}
+
+/* Whether a process of home exists shows only when it is used. That saves a round trip. */
+static int look_up_at_top(const struct fuse_in_header *h, const char *name,
+			  struct fuse_entry_out *ret)
+{
+	const Mosix__JobSpec *spec = served.copy->spec;
+	const int64_t pid = parse_pid(name);
+	union node n = {.kind = NODE_OWN, .number = (uint32_t)pid & NODE_NUMBER_MAX};
+
+	if (pid < 0)
+		n.id = strcmp(name, OWN_PROC_NAME) == 0 ? HIDDEN_ID : find_name(name);
+	ret->nodeid = n.id;
+	/* Once the job's process has ended, one of home may have its PID. */
+	ret->entry_valid = pid < 0 || node_is_in_block(spec, (uint32_t)pid) ? INT32_MAX : 1;
+	if (n.id && describe(n, &ret->attr) == 0)
+		return 0;
+	if (ret->entry_valid > 1 || h->uid != spec->uid)
+		return -ENOENT;
+	n.kind = NODE_OF_HOME;
+	*ret = (struct fuse_entry_out){
+		.nodeid = n.id, .attr = node_describe(n, DIRECTORY, (struct process_answer){})};
+	return 0;
+}
+
+/* To hide a further file would make its process look dead. */
+static int look_up_of_home(union node n, const char *name, struct fuse_entry_out *ret)
+{
+	const int64_t tid = parse_pid(name);
+	uint8_t file = n.tid ? PROCESS_THREADS + 1 : PROCESS_THREADS;
+
+	if (n.file == PROCESS_THREADS) {
+		if (tid < 0)
+			return -ENOENT;
+		n.tid = (uint32_t)tid & NODE_NUMBER_MAX;
+		n.file = PROCESS_ITSELF;
+	} else {
+		while (file < PROCESS_FILES && strcmp(process_files[file].name, name) != 0)
+			file++;
+		if (file == PROCESS_FILES)
+			return -EACCES;
+		n.file = file & 0x1fu;
+	}
+	if (S_ISLNK(process_files[n.file].mode))
+		n.version = ++served.links & NODE_VERSION_MAX;
+	*ret = (struct fuse_entry_out){
+		.nodeid = n.id,
+		.entry_valid = S_ISLNK(process_files[n.file].mode) ? 0 : INT32_MAX,
+		.attr = node_describe(n, process_files[n.file].mode, (struct process_answer){})};
+	return 0;
+}
+
+static void reply(const struct fuse_in_header *h, int error, const void *body, size_t len)
+{
+	(void)fuse_device_reply(served.device, h->unique, error, body, error ? 0 : len);
+}
+
+static void pass_to_loop(const struct passed_request *q)
+{
+	if (send(served.to_loop, q, sizeof(*q), MSG_NOSIGNAL) < 0)
+		reply(&q->head, -ENOENT, nullptr, 0);
+}
+
+static void answer_itself(const struct fuse_in_header *h)
+{
+	const union node n = {h->nodeid};
+	struct fuse_attr_out out = {};
+	struct link_text link;
+
+	if (h->opcode == FUSE_GETATTR) {
+		reply(h, describe(n, &out.attr), &out, sizeof(out));
+	} else if (h->opcode == FUSE_READLINK) {
+		link = link_of(n);
+		reply(h, 0, link.s, strlen(link.s));
+	} else {
+		reply(h, served.taken.request.access.mask & W_OK ? -EACCES : 0, nullptr, 0);
+	}
+}
+
+static void answer(const struct passed_request *q)
+{
+	const struct fuse_in_header *h = &q->head;
+	const char *name = served.taken.bytes + sizeof(*h);
+	const union node n = {h->nodeid};
+	struct fuse_entry_out entry = {};
+
+	switch (h->opcode) {
+	case FUSE_LOOKUP:
+		reply(h,
+		      n.kind == NODE_OF_HOME ? look_up_of_home(n, name, &entry)
+					     : look_up_at_top(h, name, &entry),
+		      &entry, sizeof(entry));
+		break;
+	case FUSE_GETATTR:
+	case FUSE_READLINK:
+	case FUSE_ACCESS:
+		if (n.kind == NODE_OF_HOME)
+			pass_to_loop(q);
+		else
+			answer_itself(h);
+		break;
+	case FUSE_OPEN:
+	case FUSE_OPENDIR:
+	case FUSE_READ:
+	case FUSE_READDIR:
+	case FUSE_RELEASE:
+	case FUSE_RELEASEDIR:
+		pass_to_loop(q);
+		break;
+	default:
+		fuse_device_answer(served.device, h, FUSE_CACHE_SYMLINKS | FUSE_PARALLEL_DIROPS,
+				   TRANSFER_BYTES);
+	}
+}
+
+static void serve(void *unused)
+{
+	struct passed_request *q = &served.taken.request;
+
+	do {
+		if (q->head.opcode)
+			answer(q);
+		q->head.opcode = 0;
+	} while (read(served.device, &served.taken, sizeof(served.taken)) > 0 || errno != ENODEV);
+}
+
+int served_proc_take_over(void)
+{
+	return served.error ? 0 : thread_start(serve, nullptr, nullptr);
+}
+
+/* ------------------------------------------------------------------ the mounts */
+
+void served_proc_prepare(const struct job_copy *copy, struct daemon_connection *daemon)
+{
+	int ends[2];
+
+	served.copy = copy;
+	served.device = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+	if (served.device < 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) {
+		served.error = -errno;
+		return;
+	}
+	served.to_loop = ends[0];
+	of_home_start(copy, daemon, served.device, ends[1]);
+	served.root = fuse_device_mount(served.device, SERVED_PROC_NAME);
+	served.error = served.root < 0 ? served.root : thread_start(serve, nullptr, nullptr);
+}
+
+static int clone_own(const char *name)
+{
+	return open_tree(served.copy->proc, name,
+			 OPEN_TREE_CLONE | AT_EMPTY_PATH | AT_RECURSIVE | AT_SYMLINK_NOFOLLOW);
+}
+
+/* A sandbox that makes each mount read-only cannot name a link, and skips one that is so. */
+static bool attach_link(const char *name)
+{
+	struct mount_attr attr = {.attr_set = MOUNT_ATTR_RDONLY};
+	_cleanup_fd_ int link = clone_own(name);
+
+	return link >= 0 && mount_setattr(link, "", AT_EMPTY_PATH, &attr, sizeof(attr)) == 0 &&
+	       move_mount(link, "", served.root, name, MOVE_MOUNT_F_EMPTY_PATH) == 0;
+}
+
+/* A shared mount makes those on it shared too, so a dump ignores all (ckpt/files/later_mounts.h).
+ */
+static int attach_in_child(void *namespace)
+{
+	struct mount_attr attr = {.propagation = MS_SHARED};
+	_cleanup_fd_ int own = setns(*(const int *)namespace, CLONE_NEWNS) < 0 ? -1 : clone_own("");
+
+	return own >= 0 &&
+			       mount_setattr(served.root, "", AT_EMPTY_PATH, &attr, sizeof(attr)) ==
+				       0 &&
+			       move_mount(served.root, "", served.copy->proc, "",
+					  MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) == 0 &&
+			       move_mount(own, "", served.root, OWN_PROC_NAME,
+					  MOVE_MOUNT_F_EMPTY_PATH) == 0 &&
+			       attach_link("self") && attach_link("thread-self")
+		       ? 0
+		       : errno;
+}
+
+int served_proc_attach(pid_t init, struct err *e)
+{
+	const Mosix__JobSpec *spec = served.copy->spec;
+	_cleanup_fd_ int namespace = -1;
+	int r = served.error;
+
+	if (!spec->pids || !spec->tethered || spec->resident)
+		return 0;
+	if (r == 0)
+		r = namespace = proc_open(init, "ns/mnt");
+	if (r >= 0)
+		r = child_vfork(attach_in_child, &namespace);
+	if (r >= 0)
+		r = child_wait(r);
+	if (r > 0)
+		r = WIFEXITED(r) ? -WEXITSTATUS(r) : -ECHILD;
+	served.is_attached = r == 0;
+	return r < 0 ? err_sys(e, r, "cannot mount the job's /proc, which needs /dev/fuse") : 0;
+}
+
+bool served_proc_is_attached(void)
+{
+	return served.is_attached;
+}
