@@ -82,7 +82,8 @@ scontrol on the PATH. Install it on the nodes where users submit jobs.
 
 %build
 CFLAGS="%{optflags}" LDFLAGS="%{?build_ldflags}" meson setup build --buildtype=plain \
-	--prefix=%{_prefix} --sbindir=%{_sbindir} --libexecdir=%{_libexecdir} -Dwerror=false -Dtests=disabled
+	--prefix=%{_prefix} --sbindir=%{_sbindir} --libexecdir=%{_libexecdir} --libdir=%{_libdir} \
+	-Dwerror=false -Dtests=disabled
 ninja -C build %{?_smp_mflags}
 
 # Both packages run the same scripts. The sections below give them the arguments that dpkg would.
@@ -125,6 +126,7 @@ systemctl daemon-reload 2>/dev/null || true
 %{_sbindir}/mosixd
 %endif
 %{_sbindir}/mount.*
+%{_libdir}/libnss_mosix.so.2
 %{_libexecdir}/mosix/
 %{_datadir}/mosix/
 %{_datadir}/bash-completion/completions/mosix*

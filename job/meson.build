@@ -69,6 +69,16 @@ executable('mosix-names', 'names/main.c',
   install_dir: libexecdir,
 )
 
+# Loaded into a job's programs, which have no sanitizer's runtime.
+shared_module('nss_mosix', 'names/nss_module.c', '../common/fd.c',
+  gnu_symbol_visibility: 'hidden',
+  name_suffix: 'so.2',
+  link_args: ['-Wl,-soname,libnss_mosix.so.2', '-Wl,--gc-sections'],
+  override_options: ['b_sanitize=none'],
+  include_directories: root_inc,
+  install: true,
+)
+
 executable('mosix-twins', 'twins/main.c', 'twins/table.c', 'twins/twin.c',
   include_directories: root_inc,
   dependencies: dep_job,

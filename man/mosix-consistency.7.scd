@@ -48,7 +48,7 @@ that no other program has open. Those writes have arrived when the client's *clo
 changes through a mapping, for up to ten minutes.
 
 *Old data.* *sendfile*(2), *splice*(2) and *copy_file_range*(2) may miss what others have written since you
-opened the file. Call *fstat*(2) first.
+opened the file. Call *fstat*(2) first. A job needs that only before a *splice*(2) without an offset.
 
 *Zeros.* A reader may get zeros for bytes that another process on the same client is just appending. With
 *read*(2), that happens only if the writer opened the file after the reader, and has not appended for a minute.

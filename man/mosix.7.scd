@@ -170,12 +170,19 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 
 [[ *If the job*
 :< *Then*
-|  Looks for a process, or others look for it
-:  The job finds only its own processes in _/proc_. A program outside jobs finds only a job's first process, and none
-   of a detached job, so it takes their PID files for stale.
+|  Has processes that others look for
+:  Each has its PID, name, arguments and group at home, up to a tenth of a second after its start. Its parent, session,
+   state, CPU time and memory are not shown. While the job is at home, programs outside jobs also list it under a second
+   number, so *pkill*(1) signals it twice.
+|  Looks for other processes
+:  It finds those of home, except kernel threads, but may not read their memory, environment or descriptors. With
+   *--resident* or *--no-tether* it finds only its own. It does not move while it has _/proc_ open, or is in there.
+|  Looks at the names in _/proc_ themselves
+:  Most are symbolic links, also those of its own processes. So write _/proc/$$/_ for *find*(1) and *ls -l*.
+   *htop*(1) misses the job's own processes.
 |  Signals a process outside the job
-:  Only *kill*(2) with the ID of one process works; a process group or a pidfd does not. The call reaches only the
-   first 130,000 processes of another job, and fails with EPERM if that job's node does not answer.
+:  Only *kill*(2) works; a pidfd does not, and *killall*(1) reports an error. The call may return before the process
+   of another job has the signal.
 |  Gets a signal by its PID on the node
 :  The signal is lost if it comes just as a move kills the old copy. Use *mosixctl kill*, or signal *mosix-run*.
 |  Relies on unique PIDs

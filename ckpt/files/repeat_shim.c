@@ -83,7 +83,6 @@ static const struct rule rules[] = {
 	ALWAYS(setsockopt),
 	ALWAYS(getsockopt),
 	ALWAYS(kill),
-	ALWAYS(pidfd_open),
 	ALWAYS(semget),
 	ALWAYS(semctl),
 	ALWAYS(shmdt),
@@ -125,6 +124,7 @@ static const struct rule rules[] = {
 	ALWAYS(pwritev),
 	IF_SET(sendmmsg, 3, MSG_DONTWAIT),
 	ALWAYS(copy_file_range),
+	ALWAYS(pidfd_open),
 	{.call = UINT32_MAX}, /* ends each search */
 };
 

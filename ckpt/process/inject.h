@@ -38,7 +38,7 @@
 #define SIGNAL_BIT(signal) (UINT64_C(1) << ((signal) - 1))
 
 #define I386_CLOSE 6
-#define INJECT_SWAP_MAX 3584
+#define INJECT_SWAP_MAX 3712
 
 /* At both ends of a vDSO, so many bytes can take the code that turns a process into a deputy. */
 #define VDSO_MARGIN 128

@@ -9,7 +9,6 @@
 #include <signal.h>
 
 #include "common/clock.h"
-#include "common/system/proc.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/job_pids.h"
@@ -108,16 +107,6 @@ static void answer(const struct job *asker, Mosix__Kill *m, uint32_t error)
 	send_to_copy(asker, MOSIX__MSG_TYPE__MSG_KILL_ANSWER, m);
 }
 
-/* A detached job has no deputy with its user's rights, so it only learns what lives at home. */
-static uint32_t look_at_home(const struct job *asker, const Mosix__Kill *m)
-{
-	uid_t uid;
-
-	if (!asker->spec->detach || asker->kill.tree || proc_uid((pid_t)m->pid, &uid) < 0)
-		return ESRCH;
-	return m->signal || (asker->spec->uid && asker->spec->uid != uid) ? EPERM : 0;
-}
-
 /* Returns what kill() is to report. */
 static uint32_t signal_parked(struct job *asker, struct job *j, uint32_t signal)
 {
@@ -146,7 +135,7 @@ static void search(struct job *asker, const struct job *last, Mosix__Kill *m)
 		j = NULL;
 	if (!j || !can_answer(j) ||
 	    waited_ms > (asker->kill.tree && !m->signal ? POLL_MS : PATIENCE_MS)) {
-		answer(asker, m, j ? EPERM : look_at_home(asker, m));
+		answer(asker, m, j ? EPERM : ESRCH);
 		return;
 	}
 	/* Any user can give a process the PID that root means, so root too only learns of it. */

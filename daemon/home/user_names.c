@@ -12,6 +12,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "daemon/base/connection.h"
@@ -55,12 +56,30 @@ static bool systemd_has_users(void)
 	return false;
 }
 
-bool user_names_are_needed(void)
+/* A job reads its node's own file in same_trees, and cannot reach one in /run. */
+static bool is_from_home(const Mosix__JobSpec *s, const char *path)
 {
-	_cleanup_free_ char *text = NULL;
+	for (size_t i = 0; i < s->n_same_trees; i++) {
+		_cleanup_free_ char *tree =
+			strndup((const char *)s->same_trees[i].data, s->same_trees[i].len);
 
-	return file_read_at(AT_FDCWD, "/etc/nsswitch.conf", NSSWITCH_MAX, &text, NULL) >= 0 &&
-	       nscd_is_needed(text, systemd_has_users());
+		if (!tree || path_is_within(path, tree))
+			return false;
+	}
+	return !path_is_of_node(path);
+}
+
+void user_names_describe(Mosix__JobSpec *s)
+{
+	_cleanup_free_ char *text = NULL, *path = realpath("/etc/nsswitch.conf", NULL);
+
+	free(steal_ptr(s->nsswitch));
+	free(steal_ptr(s->nsswitch_path));
+	s->has_home_names = s->home_names =
+		path && file_read_at(AT_FDCWD, path, NSSWITCH_MAX, &text, NULL) >= 0 &&
+		nscd_is_needed(text, systemd_has_users());
+	if (s->home_names && is_from_home(s, path) && (s->nsswitch = nscd_add_module(text)))
+		s->nsswitch_path = steal_ptr(path);
 }
 
 static void helper_free(struct helper *h)

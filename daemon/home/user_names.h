@@ -13,8 +13,8 @@
 
 struct mosixd;
 
-/* True if a new job needs home's answers, because the files in /etc do not have them all. */
-bool user_names_are_needed(void);
+/* Notes whether a new job needs home's answers, because the files in /etc lack some. */
+void user_names_describe(Mosix__JobSpec *s);
 int user_names_on_request(struct mosixd *d, uint32_t from, Mosix__NameLookup *m);
 
 #endif

@@ -678,6 +678,8 @@ int container_build(struct container *ret, const struct container_trees *t, stru
 		apply_rule(&c, t->rules[i]);
 	if (r >= 0 && t->resolver)
 		r = replace_file(&c, "resolver", "resolv.conf", t->resolver_path, t->resolver, e);
+	if (r >= 0 && t->nsswitch && t->nsswitch_path)
+		r = replace_file(&c, "nsswitch", "nsswitch.conf", t->nsswitch_path, t->nsswitch, e);
 	if (r < 0) {
 		container_done(&c);
 		return r;

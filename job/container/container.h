@@ -117,8 +117,9 @@ struct container_trees {
 	size_t rule_count;
 	/* If set, the job sees the text @resolver at this path, which may be in its /run. */
 	const char *resolver_path, *resolver;
-	const char *hosts_path, *hosts; /* the same for /etc/hosts */
-	bool has_node_devices;          /* see node_devices.h */
+	const char *hosts_path, *hosts;       /* the same for /etc/hosts */
+	const char *nsswitch_path, *nsswitch; /* and for /etc/nsswitch.conf */
+	bool has_node_devices;                /* see node_devices.h */
 	/* The files below /dev of its GPUs (job/gpus/discovery.h); or NULL. */
 	char *const *gpus;
 	size_t gpu_count;

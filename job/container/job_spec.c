@@ -165,6 +165,8 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.has_home_shm = s.home_shm = spec->home_shm;
 	s.hostname = spec->hostname;
 	s.node_file = spec->node_file;
+	s.nsswitch = spec->nsswitch;
+	s.nsswitch_path = spec->nsswitch_path;
 	for (size_t i = 0; i < spec->n_rlimits; i++) {
 		if (spec->rlimits[i]->resource == RLIMIT_NPROC) {
 			s.rlimits = &spec->rlimits[i];

@@ -44,6 +44,8 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.rsh_key = spec->rsh_key,
 		.hosts = needs_hosts(c) ? spec->hosts : NULL,
 		.hosts_path = spec->hosts_path,
+		.nsswitch = spec->nsswitch,
+		.nsswitch_path = spec->nsswitch_path,
 		.scratch = a->scratch,
 		.rules = spec->mount_rules,
 		.rule_count = spec->n_mount_rules,

@@ -146,7 +146,7 @@ static void on_name(struct guest *g, void *m)
 {
 	const Mosix__LookupKind kind = ((const Mosix__NameLookup *)m)->kind;
 
-	if (kind == MOSIX__LOOKUP_KIND__LOOKUP_DNS)
+	if (kind == MOSIX__LOOKUP_KIND__LOOKUP_DNS || kind == MOSIX__LOOKUP_KIND__LOOKUP_KILL)
 		tether_on_name_reply(g->tether, m);
 	else if (kind == MOSIX__LOOKUP_KIND__LOOKUP_LOG)
 		system_log_on_reply(m);

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * mosix-names answers the lookups of one user's jobs at their home, and writes their lines to the
- * system log, with that user's rights (daemon/home/user_names.h). Each lookup has a thread, so that
- * a slow one delays no other. The process ends when mosixd closes descriptor 3.
+ * mosix-names answers the lookups of one user's jobs at their home, sends their signals, and writes
+ * their lines to the system log, with that user's rights (daemon/home/user_names.h). Each lookup
+ * has a thread, so that a slow one delays no other. The process ends when mosixd closes
+ * descriptor 3.
  */
 #include <argp.h>
 #include <errno.h>
 #include <grp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/un.h>
@@ -29,7 +31,7 @@
 #define DAEMON_FD 3
 #define THREADS_MAX 768 /* each may have a socket */
 
-/* The only lock. It guards @output, @running and the list in is_new_batch(). */
+/* The only lock. It guards @output, @running and the list in find_result(). */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct chan *output;
 static Mosix__NameLookup *running[THREADS_MAX];
@@ -42,21 +44,42 @@ static void flush_output(void)
 		chan_write(output);
 }
 
-/* Returns false for a batch that the guest has repeated before it had the answer. */
-static bool is_new_batch(const Mosix__NameLookup *m)
+/*
+ * The guest may repeat a request before it has the answer. Returns the result of one that must act
+ * only once, or a place for it that holds -1.
+ */
+static int *find_result(const Mosix__NameLookup *m)
 {
 	static struct {
-		uint64_t job, gen, serial;
-	} written[THREADS_MAX];
+		uint64_t job, gen, serial, kind;
+	} done[THREADS_MAX];
+	static int results[THREADS_MAX];
 	static size_t count;
-	const typeof(*written) batch = {m->job, m->gen, m->serial};
+	const typeof(*done) request = {m->job, m->gen, m->serial, m->kind};
+	size_t i;
 
 	LOCK_SCOPE(&lock);
-	for (size_t i = 0; i < THREADS_MAX; i++)
-		if (!memcmp(&written[i], &batch, sizeof(batch)))
-			return false;
-	written[count++ % THREADS_MAX] = batch;
-	return true;
+	for (i = 0; i < THREADS_MAX; i++)
+		if (!memcmp(&done[i], &request, sizeof(request)))
+			return &results[i];
+	i = count++ % THREADS_MAX;
+	done[i] = request;
+	results[i] = -1;
+	return &results[i];
+}
+
+static void send_signal(const Mosix__NameLookup *m, struct packer *ret)
+{
+	struct unpacker u = {.data = m->data.data, .len = m->data.len};
+	const pid_t pid = (pid_t)unpack_u32(&u);
+	const int sig = (int)unpack_u32(&u);
+	int *result = find_result(m);
+
+	if (*result < 0 && (u.failed || (pid >= -1 && pid <= 1) || pid == getpid()))
+		*result = ESRCH;
+	else if (*result < 0)
+		*result = kill(pid, sig) < 0 ? errno : 0;
+	pack_u32(ret, (uint32_t)*result);
 }
 
 static int connect_log(int type)
@@ -71,11 +94,13 @@ static int connect_log(int type)
 
 static void write_log(const Mosix__NameLookup *m)
 {
-	_cleanup_fd_ int fd = is_new_batch(m) ? connect_log(SOCK_DGRAM) : -EALREADY;
+	int *result = find_result(m);
+	_cleanup_fd_ int fd = *result < 0 ? connect_log(SOCK_DGRAM) : -EALREADY;
 	struct unpacker lines = {.data = m->data.data, .len = m->data.len};
 	const bool is_stream = fd == -EPROTOTYPE;
 	size_t len;
 
+	*result = 0;
 	if (is_stream)
 		fd = connect_log(SOCK_STREAM);
 	for (const uint8_t *line;
@@ -94,6 +119,8 @@ static void *answer_lookup(void *arg)
 
 	if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_LOG)
 		write_log(&reply);
+	else if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_KILL)
+		send_signal(&reply, &p);
 	else if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_DNS)
 		p.failed = !dns_ask(reply.data.data, reply.data.len, &p) || p.failed;
 	else if (reply.kind == MOSIX__LOOKUP_KIND__LOOKUP_PROCESS)

@@ -12,12 +12,9 @@
 #include "common/number.h"
 #include "common/word_list.h"
 
-#define VERSION 2
 #define HEADER 12
 #define GROUPS_MAX 65536
 #define BUFFER_SIZE (4u << 20) /* for the strings and pointers of the largest reply */
-
-enum { USER_BY_NAME = 0, USER_BY_ID = 1, GROUP_BY_NAME = 2, GROUP_BY_ID = 3, MEMBERSHIPS = 15 };
 
 int nscd_parse(const uint8_t *data, size_t len, struct nscd_request *ret)
 {
@@ -27,11 +24,11 @@ int nscd_parse(const uint8_t *data, size_t len, struct nscd_request *ret)
 		return -EAGAIN;
 	type = le_get32(data + 4);
 	key_len = le_get32(data + 8);
-	if (le_get32(data) != VERSION || key_len > NSCD_REQUEST_MAX - HEADER)
+	if (le_get32(data) != NSCD_VERSION || key_len > NSCD_REQUEST_MAX - HEADER)
 		return -EPROTO;
 	if (len < HEADER + key_len)
 		return -EAGAIN;
-	if (type > GROUP_BY_ID && type != MEMBERSHIPS)
+	if (type > NSCD_GROUP_BY_ID && type != NSCD_MEMBERSHIPS)
 		return -ENOTSUP;
 	if (!key_len || memchr(data + HEADER, '\0', len - HEADER) != data + len - 1)
 		return -EPROTO;
@@ -52,11 +49,11 @@ static void pack_text(struct packer *p, const char *text)
 /* Writes a header whose fields after "found" all have the value of @found. */
 static void pack_bare_header(struct packer *p, uint32_t type, bool found)
 {
-	unsigned int fields = type <= USER_BY_ID ? 8 : 5;
+	unsigned int fields = type <= NSCD_USER_BY_ID ? 8 : 5;
 
-	if (type == MEMBERSHIPS)
+	if (type == NSCD_MEMBERSHIPS)
 		fields = 2;
-	pack_u32(p, VERSION);
+	pack_u32(p, NSCD_VERSION);
 	while (fields--)
 		pack_u32(p, found);
 }
@@ -68,13 +65,13 @@ static int answer_user(const struct nscd_request *q, char *buffer, struct packer
 	struct passwd entry, *u = NULL;
 	int r = 0;
 
-	if (q->type == USER_BY_NAME)
+	if (q->type == NSCD_USER_BY_NAME)
 		r = getpwnam_r(q->key, &entry, buffer, BUFFER_SIZE, &u);
 	else if (id >= 0)
 		r = getpwuid_r((uid_t)id, &entry, buffer, BUFFER_SIZE, &u);
 	if (!u)
 		return -r;
-	pack_u32(p, VERSION);
+	pack_u32(p, NSCD_VERSION);
 	pack_u32(p, true);
 	pack_length(p, u->pw_name);
 	pack_length(p, u->pw_passwd);
@@ -98,7 +95,7 @@ static int answer_group(const struct nscd_request *q, char *buffer, struct packe
 	uint32_t count = 0;
 	int r = 0;
 
-	if (q->type == GROUP_BY_NAME)
+	if (q->type == NSCD_GROUP_BY_NAME)
 		r = getgrnam_r(q->key, &entry, buffer, BUFFER_SIZE, &g);
 	else if (id >= 0)
 		r = getgrgid_r((gid_t)id, &entry, buffer, BUFFER_SIZE, &g);
@@ -106,7 +103,7 @@ static int answer_group(const struct nscd_request *q, char *buffer, struct packe
 		return -r;
 	while (g->gr_mem && g->gr_mem[count])
 		count++;
-	pack_u32(p, VERSION);
+	pack_u32(p, NSCD_VERSION);
 	pack_u32(p, true);
 	pack_length(p, g->gr_name);
 	pack_length(p, g->gr_passwd);
@@ -128,7 +125,7 @@ static int answer_memberships(const struct nscd_request *q, gid_t *groups, struc
 	/* The list begins with the group that we name. The client adds its own instead. */
 	if (getgrouplist(q->key, (gid_t)-1, groups, &count) < 1)
 		return -ERANGE;
-	pack_u32(p, VERSION);
+	pack_u32(p, NSCD_VERSION);
 	pack_u32(p, true);
 	pack_u32(p, (uint32_t)count - 1);
 	for (int i = 1; i < count; i++)
@@ -143,9 +140,9 @@ void nscd_answer(const struct nscd_request *q, struct packer *ret)
 
 	if (!buffer)
 		r = -ENOMEM;
-	else if (q->type == MEMBERSHIPS)
+	else if (q->type == NSCD_MEMBERSHIPS)
 		r = answer_memberships(q, buffer, ret);
-	else if (q->type <= USER_BY_ID)
+	else if (q->type <= NSCD_USER_BY_ID)
 		r = answer_user(q, buffer, ret);
 	else
 		r = answer_group(q, buffer, ret);
@@ -159,9 +156,10 @@ void nscd_answer(const struct nscd_request *q, struct packer *ret)
 	pack_bare_header(ret, q->type, r != 0);
 }
 
+static const char *const databases[] = {"passwd", "group", "initgroups", NULL};
+
 static bool has_other_source(char *line, bool systemd_has_users)
 {
-	static const char *const databases[] = {"passwd", "group", "initgroups", NULL};
 	const char *word;
 	char *rest;
 
@@ -185,4 +183,28 @@ bool nscd_is_needed(const char *nsswitch, bool systemd_has_users)
 		if (has_other_source(strsep(&rest, "\n"), systemd_has_users))
 			return true;
 	return false;
+}
+
+char *nscd_add_module(const char *nsswitch)
+{
+	static const char module[] = " mosix [!UNAVAIL=return] ";
+	struct packer p = {};
+
+	for (const char *line = nsswitch, *end; *line; line = end) {
+		const char *name = line + strspn(line, " \t");
+		const size_t length = strcspn(name, ": \t\n");
+		const char *sources = name + length + strspn(name + length, ": \t");
+		_cleanup_free_ char *database = strndup(name, length);
+
+		end = strchrnul(line, '\n');
+		end += *end != '\0';
+		pack_raw(&p, line, (size_t)(sources - line));
+		if (database && word_list_has(databases, database))
+			pack_raw(&p, module, strlen(module));
+		pack_raw(&p, sources, (size_t)(end - sources));
+	}
+	pack_u8(&p, '\0');
+	if (p.failed)
+		free(steal_ptr(p.data));
+	return (char *)p.data;
 }

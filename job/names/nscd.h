@@ -19,6 +19,16 @@
 #define NSCD_REQUEST_MAX (12 + 1024)
 #define NSCD_REPLY_MAX (1000u << 10) /* fits into one message */
 
+#define NSCD_VERSION 2
+
+enum nscd_type {
+	NSCD_USER_BY_NAME,
+	NSCD_USER_BY_ID,
+	NSCD_GROUP_BY_NAME,
+	NSCD_GROUP_BY_ID,
+	NSCD_MEMBERSHIPS = 15,
+};
+
 struct nscd_request {
 	uint32_t type;
 	const char *key; /* points into the parsed data */
@@ -33,5 +43,7 @@ int nscd_parse(const uint8_t *data, size_t len, struct nscd_request *ret);
 void nscd_answer(const struct nscd_request *q, struct packer *ret);
 /* True if the text of an nsswitch.conf takes users or groups from more than the files in /etc. */
 bool nscd_is_needed(const char *nsswitch, bool systemd_has_users);
+/* Returns a copy of that text in which nss_module.c comes first, or NULL without memory. */
+char *nscd_add_module(const char *nsswitch);
 
 #endif

@@ -59,7 +59,8 @@ static int list_numbers(const char *path, bool is_top, struct packer *ret)
 	for (const struct dirent *entry; r == 0 && (entry = readdir(dir));) {
 		const pid_t pid = (pid_t)number_parse(entry->d_name, 1, INT32_MAX);
 
-		if (pid > 0 && !(is_top && (is_kernel_thread(pid) || is_of_job(pid))))
+		if (pid > 0 &&
+		    !(is_top && (pid == getpid() || is_kernel_thread(pid) || is_of_job(pid))))
 			pack_u32(ret, (uint32_t)pid);
 	}
 	return r;

@@ -252,11 +252,15 @@ static void match_groups(const struct job *j, const Mosix__ProcessList *m)
 
 	for (size_t i = 0; i < PROCESS_LIST_MAX && process_record_unpack(&u, &r); i++) {
 		struct twin *t = find_twin(r.pid);
+		const struct twin *leader = find_twin(r.group);
 
-		if (t && t->job == j && t->group != r.group) {
-			twin_join_group(r.pid, r.group);
-			t->group = r.group;
-		}
+		if (!t || t->job != j || t->group == r.group)
+			continue;
+		/* It has made the group and ended between two lists. */
+		if (leader && leader->job == j && !leader->is_listed)
+			twin_join_group(r.group, r.group);
+		twin_join_group(r.pid, r.group);
+		t->group = r.group;
 	}
 }
 

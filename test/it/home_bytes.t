@@ -21,6 +21,7 @@ step() {
 
 try "a job that reads during a long write sees its end" step long_write
 try "... and a change whose mtime was set back" step same_mtime
+try "... also by sendfile() and splice()" step copied_pages
 try "a job copies all of a file that has grown" step grown_file
 try "a job that follows a log gets no zeros" step followed_log
 try "a large mapping and the writes of home both stay" step large_mapping

@@ -215,9 +215,11 @@ try "a job reads and writes no file that its user could not" no_files
 no_processes() {
 	local n out pid
 	for n in n2 n3; do
+		lab sh -u alice $n sh -c 'sleep 9876 >/dev/null 2>&1 &'
+		fails in_job alice $n 'pgrep -fx "sleep 9876"'
+		lab sh $n pkill -fx 'sleep 9876'
 		# shellcheck disable=SC2016
-		out=$(in_job alice $n 'for p in /proc/[0-9]*; do cat $p/comm; done 2>/dev/null | sort -u')
-		fails grep -qE 'systemd|mosixd|mosix-guest|mosix-mfs' <<<"$out"
+		out=$(in_job alice $n 'for p in /proc/.job/[0-9]*; do cat $p/comm; done 2>/dev/null | sort -u')
 		assert_eq "$(grep -cvxE 'sh|cat|sort|mosix-(init|parent)' <<<"$out" || true)" 0 "$out"
 		pid=$(lab sh $n sh -c 'sleep 100 >/dev/null 2>&1 & echo $!')
 		lab sh $n kill -STOP "$pid"
@@ -229,7 +231,7 @@ no_processes() {
 	done
 	unharmed
 }
-try "a job sees only its own processes, and cannot signal those of its node" no_processes
+try "a job neither sees nor signals the processes of its node" no_processes
 
 no_privileges() {
 	local n

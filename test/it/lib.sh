@@ -134,8 +134,8 @@ lab_need() {
 		lab_up_or_end "$count" "$@"
 		wait_for 20 no_link_down || exit 1
 	fi
-	each_node_up sh -c "rm -rf /run/mosix-fail; $forget_settings; $forget_controls" \
-		"$(<"${lab_command%/*}/../../conf/mosixd.conf")" >/dev/null
+	each_node_up sh -c "rm -rf /run/mosix-fail; $forget_settings; $forget_controls; $skip_twins" \
+		"$(<"${lab_command%/*}/../../conf/mosixd.conf")" "$(<"$test_dir/without-twins")" >/dev/null
 	! lab sh n1 test -d /var/log/sanitizers || {
 		sanitizers=yes
 		each_node_up sh -c 'rm -f /var/log/sanitizers/*; journalctl -q --rotate --vacuum-time=1s'
@@ -145,6 +145,8 @@ lab_need() {
 # Script for a node: restores mosixd.conf, which tests change or remove. $0 is the text of the installed file.
 forget_settings='[ "$(cat /etc/mosix/mosixd.conf 2>/dev/null)" = "$0" ] ||
 	{ printf "%s\n" "$0" >/etc/mosix/mosixd.conf && systemctl try-reload-or-restart mosixd; }'
+# Script for a node: installs $1 as pgrep and pkill.
+skip_twins='for name in /usr/local/bin/pgrep /usr/local/bin/pkill; do printf "%s\n" "$1" >$name; chmod 755 $name; done'
 # Script for a node: undoes drain, block, stay and "balance off".
 forget_controls='[ ! -s /var/lib/mosix/controls ] || for c in undrain unblock unstay "balance on"; do mosixctl $c; done'
 

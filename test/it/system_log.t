@@ -86,9 +86,10 @@ worker_dies() {
 	gives stays <<-'SH'
 		mosix-run -n home python3 -c 'import os, socket
 		log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM); log.connect("/dev/log")
-		os.system(": >ready; await go"); log.send(b"after")' &
-		await ready; mosixctl migrate -q $! n2 2>said || echo stays
-		: >go; wait $!
+		os.system(": >ready; await go"); log.send(b"after")' & job=$!
+		await ready; mosixctl migrate -q $job n2 2>said || echo stays
+		mosixctl explain $job >/dev/null # n2 may have reported the failure before the guest has cleaned up
+		: >go; wait $job
 	SH
 	lab sh n1 rm -r /run/mosix-fail
 	wait_for 10 has_logged after

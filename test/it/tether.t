@@ -520,9 +520,10 @@ pid_file_of_child() { # OPTION...
 try "so does the PID file of a job's later process, which no other user can signal" pid_file_of_child
 try "and that of a detached job" pid_file_of_child -d
 
-# The first answer is lost, and the job that has got the signal moves before the question comes again.
+# The process has no twin yet. The first answer is lost, and the job that has got the signal moves before the question
+# comes again.
 signals_job_once() {
-	lab sh n2 sh -c 'install -m 777 -d /run/mosix-fail; echo error >/run/mosix-fail/guest.killed'
+	lab sh n2 bash -c 'install -m 777 -d /run/mosix-fail; echo error | tee /run/mosix-fail/guest.{killed,listed} >/dev/null'
 	assert_eq "$(script <<-SH
 		\$job -n n2 sh -c 'python3 -c "\$0" & echo \$! >pid; wait' "\$(cat <<'PY'
 		${counter/n += 1/n += 1; open(\"got\", \"w\").close()}
@@ -533,7 +534,7 @@ signals_job_once() {
 		await got; move \$counting n1; wait \$!; wait \$counting
 	SH
 	)" 2
-	lab sh n2 rm -f /run/mosix-fail/guest.killed
+	lab sh n2 rm -f /run/mosix-fail/guest.{killed,listed}
 }
 try "a signal for another job arrives once, although that job moves" signals_job_once
 

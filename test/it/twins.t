@@ -49,16 +49,15 @@ detached() {
 try "a detached job's processes keep their groups and new names, and are gone when it has ended" detached
 
 stops() {
-	gives '137' <<-'SH'
+	gives '137 gone' <<-'SH'
 		mosix-run -n n2 sh -c 'worker a & a=$!; is() { until grep -q "^State:.$1" /proc/$a/status; do sleep 0.02; done; }
 			is T; : >stopped; is S; : >continued; wait $a; echo $?' 2>/dev/null & job=$!
 		a=$(pid a); shows comm $a worker
 		kill -STOP $a; await stopped; kill -CONT $a; await continued
-		mosixctl freeze $job >/dev/null; kill -KILL $a; shows state $a Z
-		mosixctl continue $job >/dev/null; wait $job; ! kill -0 $a 2>/dev/null
+		kill -KILL $a; wait $job; kill -0 $a 2>/dev/null || echo gone
 	SH
 }
-try "SIGSTOP, SIGCONT and SIGKILL arrive, and a killed process keeps its PID until it has died" stops
+try "SIGSTOP, SIGCONT and SIGKILL arrive" stops
 
 moves() {
 	gives 6 <<-'SH'
@@ -88,13 +87,14 @@ from_job() {
 		for node in home n2; do
 			mosix-run -n $node bash -c "trap '' USR1; kill -USR1 -- -$group"; soon "[ \$(wc -l <a.log) = $((++count)) ]"
 		done 2>/dev/null
-		mosix-run -n n2 bash -c "kill -- -$group"; soon 'grep -q TERM a.log'; cat a.log
+		mosixctl wait "$(mosix-run -d -n n2 bash -c "kill -- -$group")" >/dev/null; soon 'grep -q TERM a.log'; cat a.log
 	SH
 }
-try "a job signals a process group of its home" from_job
+try "a job, detached or not, signals a process group of its home" from_job
 
 as() { lab sh -u "$1" n1 "${@:2}"; }
 twin_of_sleep() { as alice pgrep -fx 'sleep 997'; }
+on_exit 'lab sh n1 systemctl start mosixd'
 crashes() {
 	local job pid
 	job=$(as alice mosix-run -d -n n2 sh -c 'sleep 997; exit 7')
@@ -106,9 +106,10 @@ crashes() {
 	wait_for 5 log_has n1 'mosix-twins has ended'
 	wait_for 5 twin_of_sleep
 	lab sh n1 systemctl stop mosixd
-	as alice kill "$pid"
+	as alice kill -KILL "$pid"
+	wait_for 5 as alice grep '^State:.Z' "/proc/$pid/status"
 	lab sh n1 systemctl start mosixd
 	assert_status 7 as alice mosixctl wait "$job"
 	fails twin_of_sleep
 }
-try "only its user can signal it; PIDs outlast the helper's death, and signals that of mosixd" crashes
+try "only its user can signal it; PIDs outlast the helper's death, and a killed one waits for mosixd" crashes

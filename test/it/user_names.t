@@ -88,6 +88,19 @@ same_answers() { # NODE
 try "a job at home gets home's answers" same_answers n1
 try "a job on another node gets home's answers" same_answers n2
 
+# Some systems build glibc without its client of nscd. This call switches that off.
+without_nscd() { # OPTION...
+	local script='import ctypes, grp, os, pwd
+ctypes.CDLL("libc.so.6")["__nss_disable_nscd"](ctypes.CFUNCTYPE(None)(lambda: None))
+print(pwd.getpwuid(5001), pwd.getpwnam("root"), grp.getgrgid(5002), sorted(os.getgrouplist("carol", 5001)))
+print(len(grp.getgrnam("crowd").gr_mem), grp.getgrnam("crowd").gr_mem[-1])
+try: pwd.getpwnam("nosuch")
+except KeyError: print("none")'
+	assert_eq "$(as_carol mosix-run "$@" python3 -c "$script")" "$(as_carol python3 -c "$script")"
+}
+try "so does a program that does not ask nscd" without_nscd -n n2
+try "... also in a resident job" without_nscd --resident -n n2
+
 lookups_start() { # OPTION...
 	new_directory
 	lab push n1 "$test_dir/../payload/lookups.py" "$job_base/work/$name/lookups.py"

@@ -271,6 +271,8 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	Mosix__JobSpec *s = j->spec, *saved = head->spec;
 
 	SWAP(s->node_file, saved->node_file);
+	SWAP(s->nsswitch, saved->nsswitch);
+	SWAP(s->nsswitch_path, saved->nsswitch_path);
 	SWAP(s->home_mounts, saved->home_mounts);
 	SWAP(s->n_home_mounts, saved->n_home_mounts);
 	SWAP(s->same_trees, saved->same_trees);

@@ -406,7 +406,6 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 	struct utsname u;
 	int r = uname(&u) < 0 ? -errno : set_string(&s->hostname, u.nodename, sizeof(u.nodename));
 
-	s->has_home_names = s->home_names = user_names_are_needed();
 	s->has_shares_run = s->shares_run = true;
 	if (r == 0)
 		r = set_mounts(d, s);
@@ -416,6 +415,7 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 		r = home_devices_describe(s);
 	if (r < 0)
 		return err_sys(e, r, "Cannot describe the job");
+	user_names_describe(s);
 	relay_unreachable_files(d, s);
 	return 0;
 }

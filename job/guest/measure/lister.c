@@ -13,6 +13,7 @@
 
 #include "ckpt/process/tasks.h"
 #include "common/cleanup.h"
+#include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/number.h"
 #include "common/time_budget.h"
@@ -161,7 +162,7 @@ static bool send_list(const uint8_t *list, size_t length)
 	const bool has_changed = length != lister.sent.len ||
 				 (length && memcmp(list, lister.sent.data, length) != 0);
 
-	if (!has_changed && !lister.repeats)
+	if ((!has_changed && !lister.repeats) || FAIL_POINT("guest/listed") < 0)
 		return false;
 	lister.repeats = lister.sent.failed = false;
 	lister.sent.len = 0;

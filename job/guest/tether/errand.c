@@ -25,7 +25,7 @@ struct errand {
 	struct streams *streams;
 	enum {
 		ERRAND_NONE,
-		ERRAND_AT_DEPUTY, /* who tries the processes of home */
+		ERRAND_AT_DEPUTY, /* who tries the processes of home; or at mosix-names */
 		ERRAND_AT_JOBS,   /* home tries those of its other jobs */
 		ERRAND_DONE,
 	} state;
@@ -76,6 +76,24 @@ static void ask_other_jobs(struct errand *e)
 	e->asked_at = ev_now(event_loop);
 }
 
+/* A detached job has no deputy, but mosix-names has its user's rights too. */
+static void ask_names(struct errand *e)
+{
+	const uint64_t *args = e->result.what.args;
+	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
+	uint32_t words[] = {htole32((uint32_t)args[0]), htole32((uint32_t)args[1])};
+
+	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
+	m.job = e->copy->job;
+	m.gen = e->copy->gen;
+	m.serial = e->serial;
+	m.kind = MOSIX__LOOKUP_KIND__LOOKUP_KILL;
+	m.data = (ProtobufCBinaryData){sizeof(words), (uint8_t *)words};
+	daemon_send(e->daemon, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+	e->state = ERRAND_AT_DEPUTY;
+	e->asked_at = ev_now(event_loop);
+}
+
 bool errand_is_active(const struct errand *e)
 {
 	return e->state != ERRAND_NONE;
@@ -105,8 +123,10 @@ void errand_start_kill(struct errand *e, const struct held_call *what, bool is_f
 {
 	e->result = (struct errand_result){*what, -ESRCH, is_for_group, {}};
 	e->serial++;
-	if (e->copy->spec->detach || errand_is_from_proxy(e, what))
+	if (errand_is_from_proxy(e, what))
 		ask_other_jobs(e);
+	else if (e->copy->spec->detach)
+		ask_names(e);
 	else if (!streams_ask_kill(e->streams, is_for_group ? 0 : (uint32_t)what->args[0],
 				   (uint16_t)what->args[1]))
 		e->state = ERRAND_AT_DEPUTY;
@@ -145,6 +165,12 @@ bool errand_take_result(struct errand *e, int64_t result)
 	return call->number == FAR_CALL && result >= 0 && count_chatter(e);
 }
 
+void errand_take_name_reply(struct errand *e, const Mosix__NameLookup *m)
+{
+	if (m->serial == e->serial && m->data.len == sizeof(uint32_t))
+		(void)errand_take_result(e, -(int64_t)le_get16(m->data.data));
+}
+
 void errand_take_kill_answer(struct errand *e, const Mosix__Kill *m)
 {
 	if (e->state != ERRAND_AT_JOBS || m->serial != e->serial)
@@ -156,12 +182,15 @@ void errand_take_kill_answer(struct errand *e, const Mosix__Kill *m)
 
 void errand_serve(struct errand *e)
 {
-	if (e->state != ERRAND_AT_JOBS)
+	const bool is_at_names = e->state == ERRAND_AT_DEPUTY && e->copy->spec->detach &&
+				 e->result.what.number == SYS_kill;
+
+	if (e->state != ERRAND_AT_JOBS && !is_at_names)
 		return;
 	if (kill(e->result.what.tid, 0) < 0)
 		errand_end(e);
 	else if (ev_now(event_loop) >= e->asked_at + ASK_SECONDS)
-		ask_other_jobs(e);
+		(is_at_names ? ask_names : ask_other_jobs)(e);
 }
 
 const struct errand_result *errand_find_result(const struct errand *e)

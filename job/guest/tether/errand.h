@@ -34,6 +34,7 @@ void errand_start_kill(struct errand *e, const struct held_call *what, bool is_f
 
 /* Takes LINK_KILLED or LINK_RESULT. Returns true if the job hardly computes between its calls. */
 bool errand_take_result(struct errand *e, int64_t result);
+void errand_take_name_reply(struct errand *e, const Mosix__NameLookup *m);
 void errand_take_kill_answer(struct errand *e, const Mosix__Kill *m);
 /* Repeats a request to home, or gives it up if its caller has gone. Call it while it is active. */
 void errand_serve(struct errand *e);

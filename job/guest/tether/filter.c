@@ -62,6 +62,20 @@ static const struct sock_filter mappings[] = {
 	SKIP(BPF_JSET, MAP_SHARED, 0, 1), HOLD,          ALLOW,
 };
 
+/* These take a file's cached pages unchecked. Only a splice() with an offset surely reads a file.
+ */
+static const struct sock_filter page_copies[] = {
+	SKIP(BPF_JEQ, SYS_sendfile, 6, 0),
+	SKIP(BPF_JEQ, SYS_copy_file_range, 5, 0),
+	SKIP(BPF_JEQ, SYS_splice, 0, 6),
+	LOAD(args[1]),
+	SKIP(BPF_JEQ, 0, 0, 2),
+	LOAD_HIGH(args[1]),
+	SKIP(BPF_JEQ, 0, 1, 0),
+	HOLD,
+	LOAD(nr),
+};
+
 /* System V IPC works only at home. */
 static const struct sock_filter ipc_calls[] = {
 	SKIP(BPF_JEQ, SYS_semtimedop, 4, 0), SKIP(BPF_JGE, SYS_shmget, 0, 4),
@@ -380,7 +394,6 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		SKIP(BPF_JGE, end, 0, 1),
 		HOLD,
 	};
-	/* A detached job has no deputy that could signal a group. */
 	const struct sock_filter group_signals[] = {
 		SKIP(BPF_JEQ, SYS_kill, 0, 8),
 		LOAD(args[0]),
@@ -421,6 +434,7 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	}
 	if (is_away) {
 		APPEND(ret, count, mappings);
+		APPEND(ret, count, page_copies);
 		APPEND(ret, count, locks);
 		APPEND(ret, count, tracers);
 	}
@@ -438,10 +452,10 @@ unsigned short tether_filter_build(const struct job_copy *c,
 	}
 	if (holds_sockets)
 		APPEND(ret, count, sockets);
-	if (spec->pids && !spec->detach)
+	if (spec->pids) {
 		APPEND(ret, count, group_signals);
-	if (spec->pids)
 		APPEND(ret, count, signals);
+	}
 	APPEND(ret, count, tail);
 	return (unsigned short)count;
 }

@@ -552,7 +552,7 @@ static bool is_in_job_namespace(const struct job_copy *c, const struct held_call
 
 static bool is_for_home(const struct job_copy *c, const struct held_call *call)
 {
-	const bool is_group = !c->spec->detach && (pid_t)call->args[0] < 0;
+	const bool is_group = (pid_t)call->args[0] < 0;
 	const uint32_t pid = is_group ? -(uint32_t)call->args[0] : (uint32_t)call->args[0];
 	uid_t uid;
 
@@ -641,6 +641,14 @@ static int judge_as_user(struct trial *t)
 	return r;
 }
 
+/* Linux drops the pages of a file that has changed when anybody asks for its attributes. */
+static void refresh_source(const struct held_call *call)
+{
+	const int fd = (int)call->args[call->number == SYS_sendfile];
+
+	(void)stat(proc_path(call->tid, "fd/%d", fd).s, &(struct stat){});
+}
+
 static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		      struct judgement *ret)
 {
@@ -664,6 +672,9 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		/* ESRCH would say that the process is dead. This makes programs use its PID. */
 		if (is_in_job_namespace(c, call) && !is_own_pid(c, (uint32_t)call->args[0]))
 			*t.verdict = (struct verdict){.kind = VERDICT_DONE, .result = -ENOSYS};
+	} else if (call->number == SYS_sendfile || call->number == SYS_copy_file_range ||
+		   (call->number == SYS_splice && call->args[1])) {
+		refresh_source(call);
 	} else if (call->number == AWAITED_SEARCH) {
 		awaited_input_search(&ret->input, c->cgroup);
 	} else if (awaited_input_is_call(call->number)) {

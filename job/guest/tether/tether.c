@@ -434,9 +434,14 @@ void tether_on_declined(struct tether *t, const Mosix__Pull *m)
 	advance(t);
 }
 
-void tether_on_name_reply(const struct tether *t, const Mosix__NameLookup *m)
+void tether_on_name_reply(struct tether *t, const Mosix__NameLookup *m)
 {
-	name_queries_on_reply(&t->queries, m);
+	if (m->kind == MOSIX__LOOKUP_KIND__LOOKUP_DNS) {
+		name_queries_on_reply(&t->queries, m);
+	} else {
+		errand_take_name_reply(t->errand, m);
+		advance(t);
+	}
 }
 
 /* ------------------------------------------------------------------------------- errands */
@@ -826,7 +831,7 @@ static void sort_call(struct tether *t, struct call *c)
 		judge_claim(c);
 	else if (c->what.number == SYS_read && t->copy->spec->automatic)
 		judge_read(t, c);
-	else if (c->what.number == SYS_read || c->what.number == SYS_copy_file_range)
+	else if (c->what.number == SYS_read)
 		let_go_on(t, c);
 	else if (c->what.number == SYS_mmap && mapping_is_harmless(t->copy, &c->what))
 		let_go_on(t, c);

@@ -52,8 +52,8 @@ void tether_note_lent(struct tether *t, unsigned int stream);
 void tether_on_declined(struct tether *t, const Mosix__Pull *m);
 void tether_on_result(struct tether *t, int64_t result);
 void tether_on_kill_answer(struct tether *t, const Mosix__Kill *m);
-/* Handles the MSG_NAME_REPLY to a DNS query. */
-void tether_on_name_reply(const struct tether *t, const Mosix__NameLookup *m);
+/* Handles the MSG_NAME_REPLY to a DNS query or a kill(). */
+void tether_on_name_reply(struct tether *t, const Mosix__NameLookup *m);
 
 /*
  * Lets the threads in held calls freeze; the calls start again after the thaw. The freeze must have

@@ -53,7 +53,7 @@ class Job:
         return done.stdout + done.stderr
 
     def is_at_home(self):
-        return self("open('/proc/self/mountinfo').readline().split(' - ')[1][:8]") != "fuse.mfs"
+        return self("' / fuse' not in open('/proc/mounts').read()")
 
     def map(self):
         """Returns None or the error. As in numpy.load(), the file is open for reading too."""
@@ -94,6 +94,18 @@ def same_mtime():
             os.pwrite(f.fileno(), value, 0)
             os.utime("file", (1e9, 1e9))
             expect(job(f"os.pread({fd}, 1, 0)"), value)
+
+
+def copied_pages():
+    """These calls take pages from the cache without a look at the file's times."""
+    with open("file", "w+b", buffering=0) as f:
+        job = Job()
+        fd, (r, w), copy = job("os.open('file', os.O_RDONLY)"), job("os.pipe()"), job("os.memfd_create('copy')")
+        for call in (f"os.read({r}, os.sendfile({w}, {fd}, 0, 1))", f"os.read({r}, os.splice({fd}, {w}, 1, 0))",
+                     f"os.pread({copy}, os.sendfile({copy}, {fd}, 0, 1), os.lseek({copy}, 0, 1) - 1)"):
+            for value in (b"a", b"b"):
+                os.pwrite(f.fileno(), value, 0)
+                expect(job(call), value)
 
 
 def turns():
