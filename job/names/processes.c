@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -29,7 +30,6 @@ const struct process_file process_files[] = {
 	{"stat", TEXT},      {"statm", TEXT},         {"status", TEXT},    {"wchan", TEXT},
 };
 
-/* This kernel gives the processes of jobs second numbers. Their own ones belong to their twins. */
 static bool is_of_job(pid_t pid)
 {
 	char group[PATH_MAX];
@@ -37,21 +37,29 @@ static bool is_of_job(pid_t pid)
 		cgroup_name_of(pid, group, sizeof(group)) < 0 ? nullptr : strstr(group, "/jobs/");
 	uint64_t job;
 	uint32_t gen;
-	pid_t inner;
 
-	return jobs && jobid_from_group(jobs + strlen("/jobs/"), &job, &gen) &&
-	       proc_ns_pid(pid, &inner) == 0 && inner != pid;
+	return jobs && jobid_from_group(jobs + strlen("/jobs/"), &job, &gen);
 }
 
-/* A large machine has thousands, and each costs a job's ps some round trips. */
-static bool is_kernel_thread(pid_t pid)
+/*
+ * This kernel gives the processes of jobs second numbers; their own ones belong to their twins. A
+ * large machine has thousands of kernel threads, and each would cost a job's ps some round trips.
+ */
+static bool is_hidden(const struct process_query *q, pid_t pid)
 {
 	_cleanup_free_ char *status = nullptr;
+	const char *numbers;
 
-	return proc_read(pid, "status", &status) == 0 && number_after(status, "\nKthread:", 10);
+	if (proc_read(pid, "status", &status) < 0)
+		return false;
+	numbers = strstr(status, "\nNSpid:\t");
+	numbers = numbers ? numbers + strlen("\nNSpid:\t") : "";
+	return pid == getpid() || (q->deputy && number_after(status, "\nPPid:", 10) == q->deputy) ||
+	       (!q->pid && number_after(status, "\nKthread:", 10)) ||
+	       (numbers[strcspn(numbers, "\t\n")] == '\t' && is_of_job(pid));
 }
 
-static int list_numbers(const char *path, bool is_top, struct packer *ret)
+static int list_numbers(const struct process_query *q, const char *path, struct packer *ret)
 {
 	_cleanup_dir_ DIR *dir = nullptr;
 	const int r = fd_opendir(AT_FDCWD, path, &dir);
@@ -59,8 +67,7 @@ static int list_numbers(const char *path, bool is_top, struct packer *ret)
 	for (const struct dirent *entry; r == 0 && (entry = readdir(dir));) {
 		const pid_t pid = (pid_t)number_parse(entry->d_name, 1, INT32_MAX);
 
-		if (pid > 0 &&
-		    !(is_top && (pid == getpid() || is_kernel_thread(pid) || is_of_job(pid))))
+		if (pid > 0 && (q->pid || !is_hidden(q, pid)))
 			pack_u32(ret, (uint32_t)pid);
 	}
 	return r;
@@ -68,24 +75,23 @@ static int list_numbers(const char *path, bool is_top, struct packer *ret)
 
 static int read_contents(const struct process_query *q, const char *path, struct packer *ret)
 {
-	const bool is_link = S_ISLNK(process_files[q->file].mode);
 	_cleanup_free_ char *text = nullptr;
-	_cleanup_fd_ int fd = -1;
-	ssize_t len;
+	char link[PATH_MAX];
+	size_t len = 0;
+	int r;
 
 	if (q->file == PROCESS_ITSELF)
 		return 0;
 	if (q->file == PROCESS_THREADS)
-		return list_numbers(path, !q->pid, ret);
-	text = malloc(PROCESS_CONTENTS_MAX);
-	if (!text || (!is_link && (fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)) < 0))
-		return -errno;
-	len = is_link ? readlink(path, text, PATH_MAX - 1)
-		      : fd_read_up_to(fd, text, PROCESS_CONTENTS_MAX);
-	if (len < 0)
-		return is_link ? -errno : (int)len;
-	pack_raw(ret, text, (size_t)len);
-	return 0;
+		return list_numbers(q, path, ret);
+	if (S_ISLNK(process_files[q->file].mode)) {
+		r = (int)readlink(path, link, sizeof(link));
+		pack_raw(ret, link, (size_t)MAX(r, 0));
+		return r < 0 ? -errno : 0;
+	}
+	r = file_read_at(AT_FDCWD, path, PROCESS_CONTENTS_MAX, &text, &len);
+	pack_raw(ret, text, r < 0 ? 0 : len);
+	return MIN(r, 0);
 }
 
 static struct proc_path path_of(const struct process_query *q)
@@ -113,7 +119,7 @@ bool processes_answer(const uint8_t *data, size_t len, struct packer *ret)
 		return false;
 	path = path_of(&q);
 	pack_raw(ret, &a, sizeof(a));
-	if (q.pid && is_of_job((pid_t)q.pid))
+	if (q.pid && is_hidden(&q, (pid_t)q.pid))
 		r = -ENOENT;
 	else if (lstat(path.s, &st) < 0)
 		r = -errno;

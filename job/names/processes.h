@@ -24,6 +24,7 @@ struct process_query {
 	uint32_t pid, tid;
 	uint32_t file;
 	uint32_t wants_contents;
+	uint32_t deputy; /* the job would take its helpers for children, so they are hidden */
 };
 
 /* The contents follow. Those of /proc and of PROCESS_THREADS are PIDs, each by pack_u32(). */

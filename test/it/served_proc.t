@@ -33,7 +33,7 @@ try "the job's own files and the node's are as usual" alike '
 	python3 -c "import os; print(os.readlink(\"/proc/self\") == str(os.getpid()), os.readlink(\"/proc/self/exe\"))
 	print(os.readlink(\"/proc/thread-self\") == \"%d/task/%d\" % (os.getpid(), os.getpid()))"
 	cat /proc/$$/comm /proc/sys/kernel/ostype <(echo pipe); stat -c %U /proc/$$; ls -a /proc | grep -v "^[0-9]" | sort
-	true & wait; ls -d /proc/$! 2>/dev/null; pgrep -cx look
+	true & wait; ls -d /proc/$! 2>/dev/null; pgrep -cx look; pgrep -cP $$
 	sleep 0.3 & [ -d /proc/$! ]; wait; ls -d /proc/$! 2>/dev/null; pgrep -fx "sleep 0.3"
 	unshare -Urpf --mount-proc ps -o pid= -e'
 

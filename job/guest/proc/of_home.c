@@ -193,12 +193,16 @@ static void ask_home(struct waiting *w)
 {
 	const struct fuse_in_header *h = &w->request.head;
 	const union node n = {h->nodeid};
-	struct process_query query = {n.number, n.tid, n.file,
-				      h->opcode != FUSE_GETATTR && h->opcode != FUSE_ACCESS};
+	const bool is_top = n.kind == NODE_FIXED;
+	struct process_query query = {
+		.pid = is_top ? 0 : n.number,
+		.tid = n.tid,
+		.file = is_top ? PROCESS_THREADS : n.file,
+		.wants_contents = h->opcode != FUSE_GETATTR && h->opcode != FUSE_ACCESS,
+		.deputy = home.copy->spec->pid,
+	};
 	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
 
-	if (n.kind == NODE_FIXED)
-		query = (struct process_query){.file = PROCESS_THREADS, .wants_contents = true};
 	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
 	m.job = home.copy->job;
 	m.gen = home.copy->gen;
