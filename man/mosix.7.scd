@@ -176,10 +176,12 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
    number, so *pkill*(1) signals it twice.
 |  Looks for other processes
 :  It finds those of home, except kernel threads, but may not read their memory, environment or descriptors. With
-   *--resident* or *--no-tether* it finds only its own. It does not move while it has _/proc_ open, or is in there.
+   *--resident* or *--no-tether* it finds only its own. Its parent and process 1 are always helpers of MOSIX.
+   It does not move while it has _/proc_ open, or is in there.
 |  Looks at the names in _/proc_ themselves
 :  Most are symbolic links, also those of its own processes. So write _/proc/$$/_ for *find*(1) and *ls -l*.
-   *htop*(1) misses the job's own processes.
+   *htop*(1) misses the job's own processes. _/proc_ has the type of FUSE, so some tools of systemd refuse to run.
+   *--no-tether* avoids all that.
 |  Signals a process outside the job
 :  Only *kill*(2) works; a pidfd does not, and *killall*(1) reports an error. The call may return before the process
    of another job has the signal.

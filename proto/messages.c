@@ -21,6 +21,7 @@
 #define LINK (1u << CONN_LINK)
 #define FROM_RELAY (1u << CONN_FROM_RELAY)
 #define TO_RELAY (1u << CONN_TO_RELAY)
+#define FROM_TWINS (1u << CONN_FROM_TWINS)
 
 /*
  * Messages to a local process are allowed from the start, because that process opened the
@@ -113,9 +114,9 @@ static const struct message_info table[] = {
 	ROW(KILL_ORDER,          D(kill),                KIB,         0,          PEER | TO_GUEST),
 	ROW(KILL_DONE,           D(kill),                KIB,         0,          PEER | FROM_GUEST),
 	ROW(KILL_ANSWER,         D(kill),                KIB,         0,          PEER | TO_GUEST),
-	ROW(PROCESS_LIST,        D(process_list),        LARGE,       0,          PEER | FROM_GUEST),
+	ROW(PROCESS_LIST,        D(process_list),        LARGE,       0,          PEER | FROM_GUEST | FROM_TWINS),
 	ROW(PROCESS_LIST_REQUEST, D(process_list),       KIB,         0,          PEER | TO_GUEST),
-	ROW(TWIN_SIGNAL,         D(kill),                KIB,         0,          0),
+	ROW(TWIN_SIGNAL,         D(kill),                KIB,         0,          FROM_TWINS),
 
 	ROW(GUEST_NOTICE,        D(job_notice),          2 * KIB,     0,          PEER | FROM_GUEST),
 	ROW(PORT_CHECK_REQUEST,  D(port_check),          2 * KIB,     0,          PEER),

@@ -24,6 +24,7 @@ enum conn_kind {
 	CONN_LINK,       /* the socketpair of deputy and guest when both are at home */
 	CONN_FROM_RELAY, /* the relay to the daemon or a guest */
 	CONN_TO_RELAY,   /* the daemon or a guest to the relay */
+	CONN_FROM_TWINS, /* mosix-twins to the daemon */
 };
 
 enum phase {

@@ -24,11 +24,11 @@
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_proc.h"
 #include "common/log.h"
 #include "common/net/message.h"
 #include "common/system/child.h"
 #include "common/system/cpu_mask.h"
-#include "common/system/own_proc.h"
 #include "common/system/proc.h"
 
 #define HANG_SECONDS 10

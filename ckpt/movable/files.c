@@ -18,9 +18,9 @@
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_proc.h"
 #include "common/number.h"
 #include "common/system/cpu_mask.h"
-#include "common/system/own_proc.h"
 
 #define DELETED_MAX (1ull << 30) /* larger deleted files cannot move */
 

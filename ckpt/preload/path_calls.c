@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -30,7 +31,7 @@
 #include "ckpt/preload/user_paths.h"
 #include "ckpt/preload/worker_files.h"
 #include "common/fd.h"
-#include "common/system/own_proc.h"
+#include "common/files/own_proc.h"
 #include "common/word_list.h"
 
 /*
@@ -123,9 +124,14 @@ REPLACE(__openat64_2, int dir, const char *path, int flags)
 ssize_t replace_readlink(const char *path, char *ret, size_t size) __asm__("readlink");
 ssize_t replace_readlink(const char *path, char *ret, size_t size)
 {
-	const ssize_t length = syscall(SYS_readlink, path, ret, size);
+	const ssize_t found = syscall(SYS_readlink, path, ret, size);
+	const size_t length = found < 0 ? 0 : own_proc_unhide(ret, (size_t)found);
 
-	return length < 0 ? length : (ssize_t)own_proc_unhide(ret, (size_t)length);
+	if (found < 0)
+		return found;
+	/* criu overwrites the NUL of "/proc/PID" with a slash, and relies on the next byte. */
+	memset(ret + length, 0, MIN(size - length, 2));
+	return (ssize_t)length;
 }
 
 REPLACE(creat64, const char *path, mode_t mode)

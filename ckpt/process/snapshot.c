@@ -14,8 +14,8 @@
 #include "common/array.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/files/own_proc.h"
 #include "common/system/mountinfo.h"
-#include "common/system/own_proc.h"
 
 #define HOLDINGS_MAX (1u << 22)    /* no look at more would end within its time limit */
 #define KEPT_BYTES_MAX (32u << 20) /* of names and attributes; further ones are read each time */

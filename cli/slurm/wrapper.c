@@ -17,8 +17,8 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/files/own_proc.h"
 #include "common/number.h"
-#include "common/system/own_proc.h"
 
 #define PIECE_BYTES 65536 /* of the script in one variable; Linux takes twice that */
 #define FIRST_OWN_FD 100  /* above those that scripts name */

@@ -11,8 +11,8 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
+#include "common/files/own_proc.h"
 #include "common/number.h"
-#include "common/system/own_proc.h"
 #include "common/system/proc.h"
 
 bool proc_file_describe(struct proc_file *file)

@@ -19,6 +19,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/reports.h"
 #include "daemon/home/signals.h"
+#include "proto/messages.h"
 
 #define SOCKET_PATH CONF_RUN "/twins.sock"
 constexpr size_t QUEUE_MAX = 64 << 20;
@@ -107,14 +108,13 @@ static void on_signal(struct mosixd *d, Mosix__Kill *m)
 
 static int on_frame(struct conn *c, struct chan_frame *f)
 {
-	const bool is_signal = f->type == MOSIX__MSG_TYPE__MSG_TWIN_SIGNAL;
-	_cleanup_(msg_freep) void *m =
-		msg_unpack(is_signal ? &mosix__kill__descriptor : &mosix__process_list__descriptor,
-			   f->body, f->len);
+	_cleanup_(msg_freep) void *m = nullptr;
 
+	if (message_check(CONN_FROM_TWINS, PHASE_OPEN, f->type, f->len) == 0)
+		m = msg_unpack(message_info(f->type)->descriptor, f->body, f->len);
 	if (!m)
 		return -EPROTO;
-	if (is_signal)
+	if (f->type == MOSIX__MSG_TYPE__MSG_TWIN_SIGNAL)
 		on_signal(c->owner, m);
 	else
 		on_news(c->owner, m);

@@ -10,8 +10,8 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/own_proc.h"
 #include "common/number.h"
-#include "common/system/own_proc.h"
 #include "job/init/init.h"
 #include "policy/pid_blocks.h"
 

@@ -24,8 +24,8 @@
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
 #include "job/guest/event_loop.h"
+#include "job/guest/fuse/relayed_mount.h"
 #include "job/guest/inspector.h"
-#include "job/guest/relayed_mount.h"
 
 #define TICK_SECONDS 0.25
 #define CALL_READ LINK_CALL_POLL /* which no file needs; a read takes the lane */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * mosix-twins is the parent of the twins of all jobs of this home (doc/processes.md). It outlives
- * mosixd, and ends when it has neither a daemon nor a twin. Descriptor 3 is its listening socket.
+ * mosixd, and ends when it has neither a daemon nor a twin, or at SIGTERM. The twins then die
+ * without harm to the jobs. Descriptor 3 is its listening socket.
  */
 #include <argp.h>
 #include <errno.h>
@@ -76,18 +77,21 @@ static struct chan *accept_daemon(void)
 	return mosixd;
 }
 
-static void serve(int children)
+static void serve(int signals)
 {
 	for (struct chan *mosixd = accept_daemon(); mosixd || !table_is_empty();) {
 		const bool waits = mosixd && table_send_signals(mosixd);
-		struct pollfd p[] = {{.fd = children, .events = POLLIN},
+		struct pollfd p[] = {{.fd = signals, .events = POLLIN},
 				     {.fd = mosixd ? chan_fd(mosixd) : LISTENER,
 				      .events = mosixd ? chan_events(mosixd) : POLLIN}};
 		struct signalfd_siginfo info;
 
 		(void)poll(p, ARRAY_SIZE(p), waits ? TICK_MS : -1);
-		if (p[0].revents && read(children, &info, sizeof(info)) > 0)
+		if (p[0].revents && read(signals, &info, sizeof(info)) > 0) {
+			if (info.ssi_signo == SIGTERM)
+				return;
 			table_take_signals();
+		}
 		if (p[1].revents)
 			mosixd = mosixd ? serve_daemon(mosixd) : accept_daemon();
 	}
@@ -104,22 +108,23 @@ int main(int argc, char **argv)
 					   ? CAP_CHECKPOINT_RESTORE
 					   : CAP_SYS_ADMIN;
 	sigset_t set;
-	int children;
+	int signals;
 
 	argp_parse(&argp, argc, argv, 0, nullptr, nullptr);
 	sigfillset(&set);
 	sigprocmask(SIG_BLOCK, &set, nullptr);
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
-	children = signalfd(-1, &set, SFD_CLOEXEC);
+	sigaddset(&set, SIGTERM);
+	signals = signalfd(-1, &set, SFD_CLOEXEC);
 	(void)setsid();
 	/* To kill a twin frees no memory, and ends a job's process. */
 	(void)file_write_at(AT_FDCWD, "/proc/self/oom_score_adj", "-1000");
-	if (children < 0 || socket_get_int(LISTENER, SOL_SOCKET, SO_ACCEPTCONN) != 1 ||
+	if (signals < 0 || socket_get_int(LISTENER, SOL_SOCKET, SO_ACCEPTCONN) != 1 ||
 	    twin_prepare() < 0 || confine_capabilities(RIGHTS | CAP_BIT(to_choose_pids)) < 0) {
 		log_err("mosix-twins cannot start; it needs root, and a socket as descriptor 3");
 		return 1;
 	}
-	serve(children);
+	serve(signals);
 	return 0;
 }

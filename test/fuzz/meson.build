@@ -34,6 +34,7 @@ fuzz_targets = {
   'port': [[], [dep_common]],
   'preamble': [[], [dep_common]],
   'programs': [[], [dep_policy]],
+  'processes': [[], [dep_job]],
   'refusal': [[], [dep_daemon]],
   'relay': [[], [dep_relay]],
   'resolver': [[], [dep_common]],

@@ -28,20 +28,23 @@ try "ps, pgrep, pidof and top find a process of home" alike '
 	ps -L -o lwp= -p $1; top -bn1 | awk "\$1 == $1 { print \$NF }"'
 try "its files in /proc are the same, and those of no process are missing" alike '
 	cd /proc/$1; cat comm limits task/$1/comm; readlink exe cwd; ls task; stat -c "%U %F" . stat
-	for pid in 0$1 4194000; do [ -d /proc/$pid ] || cat /proc/$pid/stat || ls /proc/$pid || echo none; done'
+	for pid in 0$1 4194000; do [ -d /proc/$pid ] || cat /proc/$pid/{stat,environ} || ls /proc/$pid || echo none; done'
 try "the job's own files and the node's are as usual" alike '
 	python3 -c "import os; print(os.readlink(\"/proc/self\") == str(os.getpid()), os.readlink(\"/proc/self/exe\"))
 	print(os.readlink(\"/proc/thread-self\") == \"%d/task/%d\" % (os.getpid(), os.getpid()))"
 	cat /proc/$$/comm /proc/sys/kernel/ostype <(echo pipe); stat -c %U /proc/$$; ls -a /proc | grep -v "^[0-9]" | sort
 	true & wait; ls -d /proc/$! 2>/dev/null; pgrep -cx look; pgrep -cP $$
 	sleep 0.3 & [ -d /proc/$! ]; wait; ls -d /proc/$! 2>/dev/null; pgrep -fx "sleep 0.3"
+	sysctl kernel.ostype; find /proc/sys -name ostype
 	unshare -Urpf --mount-proc ps -o pid= -e'
 
 try "pidfd_open() does not take a process of home for dead" alike '
 	python3 -c "import errno, os
 	os.pidfd_open(os.getpid()); os.pidfd_open(os.getppid())
 	try: os.pidfd_open($1)
-	except OSError as e: assert e.errno == errno.ENOSYS; os.kill($1, 0)"'
+	except OSError as e: assert e.errno == errno.ENOSYS; os.kill($1, 0)
+	try: os.pidfd_open(4194000)
+	except ProcessLookupError: print(\"none\")"'
 
 links_change() {
 	gives 'a b' <<-'SH'
@@ -67,7 +70,7 @@ moves() {
 	gives 'same same' <<-'SH'
 		program holder /usr/bin/python3 <<<'import os, subprocess, sys
 		files = [open(name) for name in ("/proc/self/comm", "/proc/%d/comm" % os.getpid(), "/proc/sys/kernel/ostype")]
-		first = [f.read() for f in files]; open("ready", "w")
+		first = [f.read() for f in files]; os.open("/proc/self", os.O_RDONLY); open("ready", "w")
 		while not os.path.exists("end"): subprocess.run(["ps", "-p", sys.argv[1]], check=True, stdout=subprocess.DEVNULL); subprocess.run(["sleep", "0.05"])
 		print("same" if first == [f.seek(0) or f.read() for f in files] else "changed")'
 		mosix-run -n home holder $$ & await ready

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that programs at home find and signal each process of a job by its PID.
-# everyday: ps, pgrep and kill, at home and away; groups; moves; ends; crashes of mosixd and of the helper; other users
+# everyday: ps, pgrep and kill, at home and away; groups; moves; ends; parking; crashes and a reboot of home; other users
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -73,6 +73,14 @@ moves() {
 }
 try "a PID lasts through moves, which neither lose nor repeat its signals" moves
 
+parked() {
+	gives 143 <<-'SH'
+		job=$(mosix-run -d -n n2 -o out sh -c 'sleep 995; echo $? >status'); soon 'a=$(pgrep -fx "sleep 995")'
+		mosixctl park $job >/dev/null; kill $a; mosixctl continue $job >/dev/null; mosixctl wait $job >/dev/null 2>&1; cat status
+	SH
+}
+try "a signal for a child of a parked job waits for that child" parked
+
 many() {
 	gives 200 <<-'SH'
 		mosix-run -n n2 bash -c 'for i in {1..200}; do { sleep 998 || echo $? >>ends; } 2>/dev/null & done; wait' & job=$!
@@ -113,3 +121,16 @@ crashes() {
 	fails twin_of_sleep
 }
 try "only its user can signal it; PIDs outlast the helper's death, and a killed one waits for mosixd" crashes
+
+shutdown() {
+	local job
+	job=$(as alice mosix-run -d -n n2 sh -c 'sleep 997; exit 7')
+	wait_for 5 twin_of_sleep
+	on_exit 'lab start n1 2>/dev/null'
+	lab stop n1
+	lab start n1
+	wait_for 20 twin_of_sleep
+	as alice pkill -fx 'sleep 997'
+	assert_status 7 as alice mosixctl wait "$job"
+}
+try "a reboot of home does not signal a job through its twins, and they come back" shutdown

@@ -19,8 +19,8 @@
 #include "common/fd.h"
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
+#include "common/files/own_proc.h"
 #include "common/number.h"
-#include "common/system/own_proc.h"
 #include "common/system/proc.h"
 
 #define CALLERS_MAX 16

@@ -66,7 +66,8 @@ static uint32_t fatal_signal(const struct job *j)
 	const uint64_t fatal = j->checkpoints.parked->fatal_signals;
 
 	for (unsigned int i = 0; i < j->signals.count; i++)
-		if (j->signals.list[i] == SIGKILL || fatal >> (j->signals.list[i] - 1) & 1)
+		if (!j->signals.pids[i] &&
+		    (j->signals.list[i] == SIGKILL || fatal >> (j->signals.list[i] - 1) & 1))
 			return j->signals.list[i];
 	return j->life.is_killed ? SIGKILL : 0;
 }

@@ -7,11 +7,11 @@
 #include <sys/stat.h>
 
 #include "job/container/job_spec.h"
-#include "job/guest/fuse_device.h"
+#include "job/guest/fuse/fuse_device.h"
 #include "job/names/processes.h"
 
 enum node_kind {
-	NODE_FIXED,   /* by FUSE_ROOT_ID and the number after it: /proc, and the hidden name */
+	NODE_FIXED,   /* a directory: /proc itself, or a mount point */
 	NODE_NAME,    /* a link for a name that is no number */
 	NODE_OWN,     /* a link for a process of the job */
 	NODE_OF_HOME, /* the other fields are those of struct process_query */

@@ -168,6 +168,9 @@ static void finish(const struct passed_request *q, struct process_answer a, stru
 
 	if (r == 0 && (opcode == FUSE_READ || opcode == FUSE_READDIR))
 		r = fill(file_of(q->read.fh), n, rest);
+	/* To call a further file missing would make its process look dead. */
+	if (r == 0 && opcode == FUSE_LOOKUP)
+		r = -EACCES;
 	if (r == -ENOENT && opcode == FUSE_READ)
 		r = -ESRCH;
 	if (r < 0 || opcode == FUSE_ACCESS)

@@ -13,14 +13,14 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/own_proc.h"
 #include "common/number.h"
 #include "common/system/child.h"
-#include "common/system/own_proc.h"
 #include "job/guest/proc/node.h"
 #include "job/guest/proc/of_home.h"
 #include "job/guest/thread.h"
 
-constexpr uint64_t HIDDEN_ID = FUSE_ROOT_ID + 1;
+enum { HIDDEN_ID = FUSE_ROOT_ID + 1, SYS_ID };
 constexpr uint32_t TRANSFER_BYTES = 4096;
 constexpr size_t NAMES_MAX = 256;
 constexpr size_t NAME_BYTES = 40;
@@ -77,6 +77,10 @@ static uint64_t find_name(const char *name)
 {
 	size_t i = 0;
 
+	if (strcmp(name, OWN_PROC_NAME) == 0)
+		return HIDDEN_ID;
+	if (strcmp(name, "sys") == 0)
+		return SYS_ID;
 	while (i < NAMES_MAX && *served.names[i] && strcmp(served.names[i], name) != 0)
 		i++;
 	if (i == NAMES_MAX || strlen(name) >= NAME_BYTES ||
@@ -100,7 +104,7 @@ static int look_up_at_top(const struct fuse_in_header *h, const char *name,
 	union node n = {.kind = NODE_OWN, .number = (uint32_t)pid & NODE_NUMBER_MAX};
 
 	if (pid < 0)
-		n.id = strcmp(name, OWN_PROC_NAME) == 0 ? HIDDEN_ID : find_name(name);
+		n.id = find_name(name);
 	ret->nodeid = n.id;
 	/* Once the job's process has ended, one of home may have its PID. */
 	ret->entry_valid = pid < 0 || node_is_in_block(spec, (uint32_t)pid) ? INT32_MAX : 1;
@@ -114,7 +118,6 @@ static int look_up_at_top(const struct fuse_in_header *h, const char *name,
 	return 0;
 }
 
-/* To hide a further file would make its process look dead. */
 static int look_up_of_home(union node n, const char *name, struct fuse_entry_out *ret)
 {
 	const int64_t tid = parse_pid(name);
@@ -129,7 +132,7 @@ static int look_up_of_home(union node n, const char *name, struct fuse_entry_out
 		while (file < PROCESS_FILES && strcmp(process_files[file].name, name) != 0)
 			file++;
 		if (file == PROCESS_FILES)
-			return -EACCES;
+			return -EACCES; /* if the process exists */
 		n.file = file & 0x1fu;
 	}
 	if (S_ISLNK(process_files[n.file].mode))
@@ -174,13 +177,16 @@ static void answer(const struct passed_request *q)
 	const char *name = served.taken.bytes + sizeof(*h);
 	const union node n = {h->nodeid};
 	struct fuse_entry_out entry = {};
+	int r;
 
 	switch (h->opcode) {
 	case FUSE_LOOKUP:
-		reply(h,
-		      n.kind == NODE_OF_HOME ? look_up_of_home(n, name, &entry)
-					     : look_up_at_top(h, name, &entry),
-		      &entry, sizeof(entry));
+		r = n.kind == NODE_OF_HOME ? look_up_of_home(n, name, &entry)
+					   : look_up_at_top(h, name, &entry);
+		if (r == -EACCES)
+			pass_to_loop(q);
+		else
+			reply(h, r, &entry, sizeof(entry));
 		break;
 	case FUSE_GETATTR:
 	case FUSE_READLINK:
@@ -254,21 +260,25 @@ static bool attach_link(const char *name)
 	       move_mount(link, "", served.root, name, MOVE_MOUNT_F_EMPTY_PATH) == 0;
 }
 
-/* A shared mount makes those on it shared too, so a dump ignores all (ckpt/files/later_mounts.h).
- */
+static bool attach_directory(int tree, const char *name)
+{
+	return tree >= 0 && move_mount(tree, "", served.root, name, MOVE_MOUNT_F_EMPTY_PATH) == 0;
+}
+
+/* A shared mount makes those on it shared, so a dump ignores all (ckpt/files/later_mounts.h). */
 static int attach_in_child(void *namespace)
 {
 	struct mount_attr attr = {.propagation = MS_SHARED};
-	_cleanup_fd_ int own = setns(*(const int *)namespace, CLONE_NEWNS) < 0 ? -1 : clone_own("");
+	const int own = setns(*(const int *)namespace, CLONE_NEWNS) < 0 ? -1 : clone_own("");
 
-	return own >= 0 &&
-			       mount_setattr(served.root, "", AT_EMPTY_PATH, &attr, sizeof(attr)) ==
-				       0 &&
-			       move_mount(served.root, "", served.copy->proc, "",
-					  MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) == 0 &&
-			       move_mount(own, "", served.root, OWN_PROC_NAME,
-					  MOVE_MOUNT_F_EMPTY_PATH) == 0 &&
-			       attach_link("self") && attach_link("thread-self")
+	if (own < 0 || mount_setattr(served.root, "", AT_EMPTY_PATH, &attr, sizeof(attr)) < 0 ||
+	    move_mount(served.root, "", served.copy->proc, "",
+		       MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) < 0 ||
+	    !attach_directory(own, OWN_PROC_NAME) || !attach_link("self") ||
+	    !attach_link("thread-self"))
+		return errno;
+	/* sysctl refuses a link. As a peer of the hidden one, this also gets its later covers. */
+	return attach_directory(open_tree(own, "sys", OPEN_TREE_CLONE | AT_RECURSIVE), "sys")
 		       ? 0
 		       : errno;
 }

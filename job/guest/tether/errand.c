@@ -132,8 +132,16 @@ void errand_start_kill(struct errand *e, const struct held_call *what, bool is_f
 		e->state = ERRAND_AT_DEPUTY;
 }
 
+static bool is_signal(const struct held_call *call)
+{
+	return call->number == SYS_kill || call->number == SYS_pidfd_open;
+}
+
 static void finish(struct errand *e)
 {
+	/* The process lives, but the job can have no pidfd of it. Programs then use its PID. */
+	if (e->result.what.number == SYS_pidfd_open && e->result.value != -ESRCH)
+		e->result.value = -ENOSYS;
 	e->state = ERRAND_DONE;
 	e->done_at = ev_now(event_loop);
 }
@@ -157,7 +165,7 @@ bool errand_take_result(struct errand *e, int64_t result)
 		return false;
 	e->result.value = e->result.call.kind == LINK_CALL_POST ? 0 : result;
 	/* Another user's process at home may happen to have the PID of one in a job. */
-	if (call->number == SYS_kill && (pid_t)call->args[0] > 0 &&
+	if (is_signal(call) && (pid_t)call->args[0] > 0 &&
 	    (result == -ESRCH || (result == -EPERM && (uint32_t)call->args[1])))
 		ask_other_jobs(e);
 	else
@@ -182,8 +190,8 @@ void errand_take_kill_answer(struct errand *e, const Mosix__Kill *m)
 
 void errand_serve(struct errand *e)
 {
-	const bool is_at_names = e->state == ERRAND_AT_DEPUTY && e->copy->spec->detach &&
-				 e->result.what.number == SYS_kill;
+	const bool is_at_names =
+		e->state == ERRAND_AT_DEPUTY && e->copy->spec->detach && is_signal(&e->result.what);
 
 	if (e->state != ERRAND_AT_JOBS && !is_at_names)
 		return;
@@ -228,6 +236,6 @@ bool errand_lets_go(struct errand *e, struct err *why)
 		return true;
 	e->paused_until = ev_time() + PAUSE_SECONDS;
 	return err_set(why, false, "it is %s of its home; try again in a moment",
-		       e->result.what.number == SYS_kill ? "sending a signal to a process"
-							 : "waiting for a semaphore or file");
+		       is_signal(&e->result.what) ? "sending a signal to a process"
+						  : "waiting for a semaphore or file");
 }

@@ -669,9 +669,8 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		if (call->number == SYS_kill && !t.verdict->kind && is_for_home(c, call))
 			t.verdict->kind = VERDICT_SIGNAL;
 	} else if (call->number == SYS_pidfd_open) {
-		/* ESRCH would say that the process is dead. This makes programs use its PID. */
-		if (is_in_job_namespace(c, call) && !is_own_pid(c, (uint32_t)call->args[0]))
-			*t.verdict = (struct verdict){.kind = VERDICT_DONE, .result = -ENOSYS};
+		if (is_for_home(c, call) && !is_placeholder(c, (uint32_t)call->args[0]))
+			t.verdict->kind = VERDICT_SIGNAL;
 	} else if (call->number == SYS_sendfile || call->number == SYS_copy_file_range ||
 		   (call->number == SYS_splice && call->args[1])) {
 		refresh_source(call);

@@ -805,6 +805,8 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 
 static void on_call(void *tether, struct call *c, const struct seccomp_data *data)
 {
+	if (c->what.number == SYS_pidfd_open)
+		c->what.args[1] = 0; /* the errand is a kill() with this signal */
 	if (data->arch != AUDIT_ARCH_X86_64) {
 		c->what.number = CALL_32BIT;
 		c->is_judged = true;

@@ -147,6 +147,8 @@ static bool must_hold(int call, unsigned int t, bool has_input)
 		return t & AWAY && !(t & NETWORK);
 	case SYS_listen:
 		return t & AWAY && !(t & (NETWORK | PLACED));
+	case SYS_sendfile:
+	case SYS_copy_file_range:
 	case SYS_flock:
 	case SYS_ptrace:
 	case SYS_inotify_add_watch:
@@ -204,6 +206,9 @@ static void test_signals(void **state)
 				pid == 1 || pid == OWN_PID || (pid >= FIRST_PID && pid < END_PID);
 
 			assert_int_equal(IS_HELD(SYS_kill, pid), !is_own && !(t & NO_PIDS));
+			assert_int_equal(IS_HELD(SYS_pidfd_open, pid), !is_own && !(t & NO_PIDS));
+			assert_int_equal(IS_HELD(SYS_kill, -(uint64_t)pid),
+					 t & AUTOMATIC || (!is_own && !(t & NO_PIDS)));
 		}
 	}
 }

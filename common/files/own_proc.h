@@ -3,8 +3,8 @@
  * Most jobs have a served /proc, which also shows the processes of home (doc/processes.md). The
  * kernel's lies in it, under a hidden name. This needs only the C library.
  */
-#ifndef MOSIX_COMMON_SYSTEM_OWN_PROC_H
-#define MOSIX_COMMON_SYSTEM_OWN_PROC_H
+#ifndef MOSIX_COMMON_FILES_OWN_PROC_H
+#define MOSIX_COMMON_FILES_OWN_PROC_H
 
 #include <string.h>
 #include <unistd.h>

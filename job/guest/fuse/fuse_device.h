@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The guest's FUSE mounts do without libfuse, because each job would pay for loading that. */
-#ifndef MOSIX_JOB_GUEST_FUSE_DEVICE_H
-#define MOSIX_JOB_GUEST_FUSE_DEVICE_H
+#ifndef MOSIX_JOB_GUEST_FUSE_FUSE_DEVICE_H
+#define MOSIX_JOB_GUEST_FUSE_FUSE_DEVICE_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Mounts a FUSE device, and writes its replies; see fuse_device.h. */
-#include "job/guest/fuse_device.h"
+#include "job/guest/fuse/fuse_device.h"
 
 #include <errno.h>
 #include <limits.h>

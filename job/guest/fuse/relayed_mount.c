@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Mounts the file system, reads its requests and knows its names; see relayed_mount.h. */
-#include "job/guest/relayed_mount.h"
+#include "job/guest/fuse/relayed_mount.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,12 +3,12 @@
  * The FUSE mount of the relayed files (relayed_files.h). It is attached nowhere, so only the
  * descriptors of the job lead to it. This module answers what needs no deputy.
  */
-#ifndef MOSIX_JOB_GUEST_RELAYED_MOUNT_H
-#define MOSIX_JOB_GUEST_RELAYED_MOUNT_H
+#ifndef MOSIX_JOB_GUEST_FUSE_RELAYED_MOUNT_H
+#define MOSIX_JOB_GUEST_FUSE_RELAYED_MOUNT_H
 
 #include <ev.h>
 
-#include "job/guest/fuse_device.h"
+#include "job/guest/fuse/fuse_device.h"
 #include "job/guest/streams.h"
 
 #define RELAYED_PART_MAX (1u << 20) /* the kernel cuts a longer write into parts */
