@@ -12,7 +12,7 @@
 #include "daemon/base/watchers.h"
 
 constexpr double TICK_SECONDS = 0.02;
-constexpr uint32_t PIDS_MAX = 128; /* in one tick; with more, all guests look */
+constexpr uint32_t PIDS_MAX = 2048; /* in one tick; with more, all guests look */
 
 static struct ev_timer tick;
 static int counter = -1;

@@ -124,7 +124,8 @@ struct job_signals {
 
 /* twins.c keeps this state. */
 struct job_twins {
-	bool exist;              /* or have existed */
+	bool exist; /* or have existed */
+	bool has_missed_list;
 	Mosix__GuestExited *end; /* the report that waits for them to go */
 };
 

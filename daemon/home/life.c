@@ -27,6 +27,7 @@
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/start/start_order.h"
+#include "daemon/home/twins.h"
 
 static uint32_t facts_of(const struct job *j)
 {
@@ -52,6 +53,7 @@ static void catch_up(struct job *j)
 	job_send_settings(j);
 	job_send_signals(j);
 	former_job_catch_up(j);
+	twins_catch_up(j);
 	job_link_update(j);
 }
 

@@ -19,6 +19,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/reports.h"
 #include "daemon/home/signals.h"
+#include "job/container/job_spec.h"
 #include "proto/messages.h"
 
 #define SOCKET_PATH CONF_RUN "/twins.sock"
@@ -131,18 +132,30 @@ static void on_closed(struct conn *c, int error)
 	timer_restart(d->loop, &patience, PAUSE_SECONDS, 0);
 }
 
+static void ask_for_list(const struct job *j)
+{
+	Mosix__ProcessList m = MOSIX__PROCESS_LIST__INIT;
+
+	m.has_job = m.has_gen = m.has_repeats = m.repeats = true;
+	m.job = j->id;
+	m.gen = j->copy.gen;
+	if (j->copy.node)
+		(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_PROCESS_LIST_REQUEST,
+				&m.base);
+}
+
 static void ask_for_lists(struct ev_loop *loop, struct ev_timer *w, int revents)
 {
-	for (const struct job *j = jobs_first(w->data); j; j = j->hh.next) {
-		Mosix__ProcessList m = MOSIX__PROCESS_LIST__INIT;
+	for (const struct job *j = jobs_first(w->data); j; j = j->hh.next)
+		if (j->twins.exist)
+			ask_for_list(j);
+}
 
-		m.has_job = m.has_gen = m.has_repeats = m.repeats = true;
-		m.job = j->id;
-		m.gen = j->copy.gen;
-		if (j->twins.exist && j->copy.node)
-			(void)node_send(j->d, j->copy.node,
-					MOSIX__MSG_TYPE__MSG_PROCESS_LIST_REQUEST, &m.base);
-	}
+void twins_catch_up(struct job *j)
+{
+	if (j->twins.has_missed_list)
+		ask_for_list(j);
+	j->twins.has_missed_list = false;
 }
 
 static int connect_helper(struct mosixd *d)
@@ -172,15 +185,20 @@ int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m)
 	struct job *j = jobs_find(d, m->job);
 	int r;
 
-	if (!j || j->copy.node != from || j->copy.gen != m->gen || job_has_ended(j) || j->twins.end)
+	if (!j || job_has_ended(j) || j->twins.end)
 		return 0;
+	if (j->copy.node != from || j->copy.gen != m->gen) {
+		j->twins.has_missed_list = true;
+		return 0;
+	}
 	j->twins.exist |= m->list.len > 0;
 	if (!helper && m->list.len && !ev_is_active(&pause_timer) && connect_helper(d) < 0 &&
 	    (r = start_helper(d)) < 0) {
 		log_err("Cannot start mosix-twins: %s", strerror(-r));
 		timer_restart(d->loop, &pause_timer, PATIENCE_SECONDS, 0);
 	}
-	m->has_uid = m->has_gid = true;
+	m->has_uid = m->has_gid = m->has_max_processes = true;
+	m->max_processes = job_spec_owner(j->spec).max_processes;
 	m->uid = j->spec->uid;
 	m->gid = j->spec->gid;
 	m->has_is_last = false;

@@ -14,6 +14,8 @@ void twins_stop(struct mosixd *d);
 
 /* Handles MSG_PROCESS_LIST. */
 int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m);
+/* Asks again for a list that came before home knew the copy, as after a reboot. */
+void twins_catch_up(struct job *j);
 /*
  * Returns true if the job still has twins. They end first, so that nobody who has waited for the
  * job finds one. jobs_on_exited() then gets @m again.

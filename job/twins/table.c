@@ -182,12 +182,14 @@ void table_take_signals(void)
 	}
 }
 
-/* Returns how many more twins the user may have. Home's own processes need PIDs too. */
-static unsigned int find_room(uid_t uid)
+/* Returns how many more twins the user may have. Its own processes need PIDs, and its limit. */
+static unsigned int find_room(uid_t uid, uint64_t max_processes)
 {
 	uint32_t pids, last;
 	unsigned int room = pid_range_read_limits(&pids, &last) ? MIN(pids / 4, USER_TWINS_MAX) : 0;
 
+	if (max_processes)
+		room = (unsigned int)MIN(room, max_processes / 2);
 	for (const struct job *j = jobs; j; j = j->hh.next)
 		room -= j->uid == uid ? MIN(j->twin_count, room) : 0;
 	return room;
@@ -222,7 +224,7 @@ static unsigned int hash_looks(const struct process_record *r)
 static void match_processes(struct job *j, const Mosix__ProcessList *m)
 {
 	struct unpacker u = {.data = m->list.data, .len = m->list.len};
-	unsigned int room = find_room(j->uid);
+	unsigned int room = find_room(j->uid, m->max_processes);
 	struct process_record r;
 
 	for (size_t i = 0; i < PROCESS_LIST_MAX && process_record_unpack(&u, &r); i++) {

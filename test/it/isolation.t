@@ -269,7 +269,7 @@ no_node() {
 			'mount -t proc proc /mnt' 'mount -t sysfs sysfs /mnt' 'mount -t cgroup2 cgroup2 /mnt' \
 			'mount -t tmpfs tmpfs /mnt' 'mknod /tmp/null.$$ c 1 3' 'ls /sys/fs/cgroup | grep .' 'hostname other' \
 			'ip link set lo down' 'unshare -m true && [ $(id -u) = 0 ]' \
-			'unshare -Urm sh -c "umount /proc/sys || mount -o remount,rw,bind /proc/sys || test -w /proc/sys/vm/drop_caches"' \
+			'unshare -Urm sh -c "umount /proc/sys; mount -o remount,rw,bind /proc/sys; test -w /proc/sys/vm/drop_caches"' \
 			'unshare -Urmpf sh -c "mount -t proc proc /mnt && test -w /mnt/sys/vm/drop_caches"' \
 			'nsenter -t 1 -m true' 'nsenter -t 1 -n true'
 	done

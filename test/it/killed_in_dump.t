@@ -54,7 +54,14 @@ before = areas(); open("/proc/self/comm", "w", buffering=1).write("spinner\n"); 
 while not os.path.exists("end"): allowed += sum(libc.syscall(110) >= 0 for _ in range(100000))
 print("allowed", allowed, "unchanged", areas() == before)'
 
-# ACTION runs while criu waits for the guest, which is stopped. It gets the PIDs of both.
+# Stops the loop of a guest, but not the thread that serves /proc, until it gets SIGCONT itself.
+holder='import ctypes, signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCONT])
+seize, interrupt = 0x4206, 0x4207
+assert not any(ctypes.CDLL(None).ptrace(request, int(sys.argv[1]), None, None) for request in (seize, interrupt))
+signal.sigwait([signal.SIGCONT])'
+
+# ACTION runs while criu waits for the guest, which is stopped. It gets the PIDs of criu and of the holder.
 disturbed_dump() { # ACTION WANTED
 	local runner mover pids
 	family >"$test_tmp/said" <<-SH &
@@ -70,10 +77,11 @@ disturbed_dump() { # ACTION WANTED
 	mover=$!
 	wait_for 30 lab sh n2 test -e /run/mosix-fail/ckpt.seized.reached
 	pids=$(lab sh n2 timeout 30 bash -ec 'criu=$(pgrep -x criu) guest=$(ps -o ppid= -p "$(pgrep -x mosix-ckpt)")
-		kill -STOP $guest; rm /run/mosix-fail/ckpt.seized
+		python3 -c "$0" $guest >/dev/null & until grep -q "^State:.t" /proc/$((guest))/status; do :; done
+		rm /run/mosix-fail/ckpt.seized
 		until grep -q request_wait_answer /proc/$criu/wchan &&
 			[[ $(readlink /proc/$criu/fd/$(($(cut -d" " -f2 /proc/$criu/syscall)))) == /proc/pipe:* ]]; do :; done
-		echo $criu $guest')
+		echo $criu $!' "$holder")
 	# shellcheck disable=SC2086
 	"$1" $pids
 	wait "$mover" "$runner"

@@ -15,7 +15,7 @@ unbalanced
 gives() {
 	assert_eq "$(cat <(cat <<-'SH'
 		spread() { mosix-run --spread --on n2,n3 --send 'far*' "${@:2}" bash -c "$1; exit"; }
-		part() { local i; while [[ $(<"/proc/$TOP/comm") == far ]] 2>/dev/null; do for ((i = 0; i < 20000; i++)); do :; done; done; }
+		part() { local i; while [[ $(<"/proc/.job/$TOP/comm") == far ]] 2>/dev/null; do for ((i = 0; i < 20000; i++)); do :; done; done; }
 		export -f part
 		program come-home <<<'mosixctl ps >/dev/null'
 		program far2 <<<'eval "$1"'

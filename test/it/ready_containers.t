@@ -23,7 +23,7 @@ has_ready() { [ -n "$(waiting "${1:-}")" ]; }
 ready() { waiting | lab sh n2 xargs -I {} readlink {}/ns/user; }
 
 # A script that prints what a job has inherited.
-look='cut -d " " -f 4- /proc/self/mountinfo | sort; cat /proc/1/comm /proc/self/uid_map /proc/self/oom_score_adj'
+look='cut -d " " -f 4- /proc/self/mountinfo | sed "s/shared:[0-9]*//" | sort; cat /proc/1/comm /proc/self/uid_map /proc/self/oom_score_adj'
 look+='; cat /proc/self/limits /proc/sysvipc/msg; grep -E "^(Cap|Sig[BI]|Sec|NoNew)" /proc/self/status; ls /proc/$$/fd'
 look+='; grep ^CapBnd /proc/1/status; grep -c /jobs/ /proc/1/cgroup; hostname; nice'
 

@@ -589,7 +589,7 @@ static bool postpone_if_bad_moment(struct guest *g, const struct moment *m)
 				      tether_needs_home() && !job_copy_is_saving(&g->copy) &&
 					      source.to.node == jobid_home(g->copy.job));
 	if (!tether_lets_go(g->tether, &of_guest.why) ||
-	    !relayed_files_let_go(g->relayed, &of_guest.why) || !of_home_lets_go(&of_guest.why)) {
+	    !relayed_files_let_go(g->relayed, &of_guest.why)) {
 		m = &of_guest;
 	} else if (awaits_unlock(&g->copy, m)) {
 		of_guest.kind = MOMENT_DOUBT;
@@ -804,6 +804,7 @@ static void on_frozen_search(void *arg, void *answer)
 
 static void end_freeze(struct guest *g, int r)
 {
+	struct moment m = {.kind = of_home_will_let_go() ? MOMENT_DOUBT : MOMENT_BAD};
 	struct err e = {0};
 
 	calls_finish_freeze(&source.waits);
@@ -816,6 +817,8 @@ static void end_freeze(struct guest *g, int r)
 	if (guest_job_has_ended(g))
 		GUEST_STEP(g, FAILED, .refused = true, .text = "the job has just ended",
 			   .cause = CAUSE_ENDED);
+	else if (!of_home_lets_go(&m.why))
+		GUEST_STEP(g, BAD_MOMENT, .detail = &m);
 	else
 		start_search(g, SEARCH_FROZEN, on_frozen_search);
 }

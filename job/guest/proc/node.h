@@ -3,11 +3,13 @@
 #ifndef MOSIX_JOB_GUEST_PROC_NODE_H
 #define MOSIX_JOB_GUEST_PROC_NODE_H
 
+#include <dirent.h>
 #include <limits.h>
 #include <sys/stat.h>
 
 #include "job/container/job_spec.h"
 #include "job/guest/fuse/fuse_device.h"
+#include "job/guest/job_copy.h"
 #include "job/names/processes.h"
 
 enum node_kind {
@@ -56,6 +58,26 @@ static inline struct fuse_attr node_describe(union node n, mode_t mode, struct p
 		.uid = a.uid,
 		.gid = a.gid,
 	};
+}
+
+/* Appends an entry for FUSE_READDIR. The next one is at @offset, or behind it if that is 0. */
+static inline void node_pack_entry(struct packer *p, const char *name, mode_t mode, uint64_t offset)
+{
+	static const uint8_t padding[sizeof(uint64_t)];
+	struct fuse_dirent entry = {
+		.ino = UINT32_MAX, .namelen = (uint32_t)strlen(name), .type = IFTODT(mode)};
+	const size_t size = FUSE_DIRENT_SIZE(&entry);
+
+	entry.off = offset ? offset : p->len + size;
+	pack_raw(p, &entry, FUSE_NAME_OFFSET);
+	pack_raw(p, name, entry.namelen);
+	pack_raw(p, padding, size - FUSE_NAME_OFFSET - entry.namelen);
+}
+
+/* Home looks with the rights of the job's user. */
+static inline bool node_sees_home(const struct job_copy *c, const struct fuse_in_header *h)
+{
+	return h->uid == c->spec->uid && (pid_t)h->pid != c->init;
 }
 
 static inline bool node_is_in_block(const Mosix__JobSpec *spec, uint32_t pid)

@@ -20,6 +20,9 @@
 #include "job/guest/proc/node.h"
 
 constexpr double REPEAT_SECONDS = 0.5;
+/* A look opens one file after the other, and ends. */
+constexpr double PAUSE_SECONDS_MAX = 2;
+constexpr double LOOK_SECONDS_MAX = 30;
 constexpr size_t KEPT_BYTES_MAX = 64 << 20;
 
 struct open_file {
@@ -41,6 +44,7 @@ static struct {
 	ev_timer repeat;
 	struct waiting *waiting;
 	size_t open_count, kept_bytes;
+	ev_tstamp first_open_at, last_open_at; /* since it had none open */
 } home;
 
 static bool reply(const struct passed_request *q, int error, const void *body, size_t len)
@@ -58,14 +62,7 @@ static bool is_own(uint32_t pid)
 
 static void add_entry(struct packer *p, const char *name, mode_t mode)
 {
-	static const uint8_t padding[sizeof(uint64_t)];
-	struct fuse_dirent entry = {
-		.ino = UINT32_MAX, .namelen = (uint32_t)strlen(name), .type = IFTODT(mode)};
-
-	entry.off = p->len + FUSE_DIRENT_SIZE(&entry);
-	pack_raw(p, &entry, FUSE_NAME_OFFSET);
-	pack_raw(p, name, entry.namelen);
-	pack_raw(p, padding, entry.off - p->len);
+	node_pack_entry(p, name, mode, 0);
 }
 
 /* Adds the PIDs below @end from @of_home, which is sorted, and drops @end itself. */
@@ -142,6 +139,9 @@ static void open_file(const struct passed_request *q, struct unpacker *answer)
 	const struct fuse_open_out out = {.fh = (uintptr_t)f, .open_flags = FOPEN_DIRECT_IO};
 	const int r = f ? fill(f, (union node){q->head.nodeid}, answer) : -ENOMEM;
 
+	home.last_open_at = ev_now(event_loop);
+	if (!home.open_count)
+		home.first_open_at = home.last_open_at;
 	home.open_count += f != nullptr;
 	if ((!reply(q, r, &out, sizeof(out)) || r < 0) && f)
 		close_file(f);
@@ -164,7 +164,8 @@ static void finish(const struct passed_request *q, struct process_answer a, stru
 	const uint32_t opcode = q->head.opcode;
 	const union node n = {q->head.nodeid};
 	const struct fuse_attr_out out = {.attr = node_describe(n, process_files[n.file].mode, a)};
-	int r = a.error < EHWPOISON ? -(int)a.error : -EIO;
+	/* After ENOSYS, the kernel would read without an open. */
+	int r = a.error < EHWPOISON && a.error != ENOSYS ? -(int)a.error : -EIO;
 
 	if (r == 0 && (opcode == FUSE_READ || opcode == FUSE_READDIR))
 		r = fill(file_of(q->read.fh), n, rest);
@@ -190,6 +191,11 @@ static void finish_waiting(struct waiting *w, struct process_answer a, struct un
 	finish(&w->request, a, rest);
 	DL_DELETE(home.waiting, w);
 	free(w);
+}
+
+static void fail_waiting(struct waiting *w, uint32_t error)
+{
+	finish_waiting(w, (struct process_answer){.error = error}, &(struct unpacker){});
 }
 
 static void ask_home(struct waiting *w)
@@ -246,46 +252,53 @@ static void on_repeat(struct ev_loop *loop, ev_timer *timer, int revents)
 		if (ev_now(loop) - w->asked_at < REPEAT_SECONDS)
 			continue;
 		if (is_killed((pid_t)w->request.head.pid))
-			finish_waiting(w, (struct process_answer){.error = EINTR},
-				       &(struct unpacker){});
+			fail_waiting(w, EINTR);
 		else
 			ask_home(w);
 	}
 }
 
-/* Returns 0 if home must answer, and else an errno. Home looks with the rights of the job's user.
- */
+/* Returns 0 if home must answer, and else an errno. */
 static uint32_t find_refusal(const struct passed_request *q)
 {
 	const union node n = {q->head.nodeid};
 
-	if (q->head.uid != home.copy->spec->uid || (pid_t)q->head.pid == home.copy->init ||
-	    (n.kind == NODE_OF_HOME && is_own(n.number)))
+	if (!node_sees_home(home.copy, &q->head) || (n.kind == NODE_OF_HOME && is_own(n.number)))
 		return ENOENT;
 	if (q->head.opcode == FUSE_ACCESS)
 		return q->access.mask & W_OK ? EACCES : 0;
 	return q->head.opcode == FUSE_OPEN && q->open.flags & O_ACCMODE ? EACCES : 0;
 }
 
+static bool is_read(const struct passed_request *q)
+{
+	return q->head.opcode == FUSE_READ || q->head.opcode == FUSE_READDIR;
+}
+
+/* A successor may have passed a read a second time. */
+static void release_file(uint64_t handle)
+{
+	struct waiting *w, *next;
+
+	DL_FOREACH_SAFE (home.waiting, w, next)
+		if (is_read(&w->request) && w->request.read.fh == handle)
+			fail_waiting(w, EBADF);
+	close_file(file_of(handle));
+}
+
 static void take_request(const struct passed_request *q)
 {
 	const uint32_t opcode = q->head.opcode;
-	const bool reads = opcode == FUSE_READ || opcode == FUSE_READDIR;
 	struct waiting *w = nullptr;
 	uint32_t error;
 
 	if (opcode == FUSE_RELEASE || opcode == FUSE_RELEASEDIR) {
 		if (reply(q, 0, nullptr, 0))
-			close_file(file_of(q->release.fh));
-	} else if (reads && (q->read.offset || !file_of(q->read.fh)->was_read)) {
+			release_file(q->release.fh);
+	} else if (is_read(q) && (q->read.offset || !file_of(q->read.fh)->was_read)) {
 		read_file(q);
 	} else if ((error = find_refusal(q)) || !(w = malloc(sizeof(*w)))) {
-		/* Anybody may list the job's own processes. */
-		if (q->head.nodeid == FUSE_ROOT_ID && error)
-			finish(q, (struct process_answer){}, &(struct unpacker){});
-		else
-			finish(q, (struct process_answer){.error = error ? error : ENOMEM},
-			       &(struct unpacker){});
+		(void)reply(q, error ? -(int)error : -ENOMEM, nullptr, 0);
 	} else {
 		w->request = *q;
 		DL_APPEND(home.waiting, w);
@@ -318,6 +331,12 @@ bool of_home_lets_go(struct err *why)
 	       err_set(why, false, "it has /proc open, or a file of another process there");
 }
 
+bool of_home_will_let_go(void)
+{
+	return ev_now(event_loop) <
+	       MIN(home.first_open_at + LOOK_SECONDS_MAX, home.last_open_at + PAUSE_SECONDS_MAX);
+}
+
 void of_home_end(void)
 {
 	if (!ev_is_active(&home.requests))
@@ -327,8 +346,7 @@ void of_home_end(void)
 	while (take_next())
 		;
 	while (home.waiting)
-		finish_waiting(home.waiting, (struct process_answer){.error = ENOENT},
-			       &(struct unpacker){});
+		fail_waiting(home.waiting, ENOENT);
 }
 
 void of_home_start(const struct job_copy *copy, struct daemon_connection *daemon, int device,

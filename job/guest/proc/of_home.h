@@ -14,6 +14,8 @@ void of_home_start(const struct job_copy *copy, struct daemon_connection *daemon
 void of_home_on_reply(const Mosix__NameLookup *m);
 /* Returns true if the frozen job has no such file or listing open, and so may leave. */
 bool of_home_lets_go(struct err *why);
+/* True if it is in the middle of a look, as ps is, and so will soon close them. */
+bool of_home_will_let_go(void);
 /* Fails all requests from now on. Call it when the job has got SIGKILL. */
 void of_home_end(void);
 

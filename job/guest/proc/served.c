@@ -7,6 +7,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <sys/mount.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -110,7 +111,7 @@ static int look_up_at_top(const struct fuse_in_header *h, const char *name,
 	ret->entry_valid = pid < 0 || node_is_in_block(spec, (uint32_t)pid) ? INT32_MAX : 1;
 	if (n.id && describe(n, &ret->attr) == 0)
 		return 0;
-	if (ret->entry_valid > 1 || h->uid != spec->uid)
+	if (ret->entry_valid > 1 || !node_sees_home(served.copy, h))
 		return -ENOENT;
 	n.kind = NODE_OF_HOME;
 	*ret = (struct fuse_entry_out){
@@ -153,6 +154,39 @@ static void pass_to_loop(const struct passed_request *q)
 {
 	if (send(served.to_loop, q, sizeof(*q), MSG_NOSIGNAL) < 0)
 		reply(&q->head, -ENOENT, nullptr, 0);
+}
+
+/* Passes on the kernel's listing, with its offsets. */
+static void list_own(const struct passed_request *q)
+{
+	_cleanup_fd_ int dir = openat(served.copy->proc, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	alignas(struct dirent64) char found[TRANSFER_BYTES / 2];
+	uint8_t entries[TRANSFER_BYTES];
+	struct packer p = packer_on(entries, sizeof(entries));
+	const ssize_t len = lseek(dir, (off_t)q->read.offset, SEEK_SET) < 0
+				    ? -1
+				    : getdents64(dir, found, sizeof(found));
+
+	for (const struct dirent64 *d = (const void *)found; (const char *)d < found + MAX(len, 0);
+	     d = (const void *)((const char *)d + d->d_reclen))
+		node_pack_entry(&p, d->d_name, DTTOIF(d->d_type), (uint64_t)d->d_off);
+	reply(&q->head, len < 0 ? -EIO : 0, entries, MIN(p.len, q->read.size));
+}
+
+/* mosix-init, criu and a process that has become another user list only the job's processes. */
+static bool answer_own_listing(const struct passed_request *q)
+{
+	const struct fuse_in_header *h = &q->head;
+
+	if (h->nodeid != FUSE_ROOT_ID ||
+	    (h->opcode == FUSE_OPENDIR ? node_sees_home(served.copy, h) : q->read.fh != 0))
+		return false;
+	if (h->opcode == FUSE_READDIR)
+		list_own(q);
+	else
+		reply(h, 0, &(struct fuse_open_out){},
+		      h->opcode == FUSE_OPENDIR ? sizeof(struct fuse_open_out) : 0);
+	return true;
 }
 
 static void answer_itself(const struct fuse_in_header *h)
@@ -202,7 +236,8 @@ static void answer(const struct passed_request *q)
 	case FUSE_READDIR:
 	case FUSE_RELEASE:
 	case FUSE_RELEASEDIR:
-		pass_to_loop(q);
+		if (!answer_own_listing(q))
+			pass_to_loop(q);
 		break;
 	default:
 		fuse_device_answer(served.device, h, FUSE_CACHE_SYMLINKS | FUSE_PARALLEL_DIROPS,

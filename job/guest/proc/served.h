@@ -2,7 +2,7 @@
 /*
  * The served /proc (doc/processes.md). A thread answers for the job's own processes and for the
  * node's files, with links into the kernel's /proc, so these work whatever the guest waits for. It
- * passes listings, and the processes of home, to the guest's loop (of_home.h).
+ * passes all that concerns the processes of home to the guest's loop (of_home.h).
  */
 #ifndef MOSIX_JOB_GUEST_PROC_SERVED_H
 #define MOSIX_JOB_GUEST_PROC_SERVED_H
