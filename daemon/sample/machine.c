@@ -28,6 +28,7 @@
 #define SCHEDSTAT_MAX (64u << 10)
 #define BUSY_JOBS 50           /* 1/1000 CPU */
 #define IDLE 10                /* 1/1000 CPU; below this, skip the scan of /proc */
+#define HELPERS_IDLE 50        /* the same for those of MOSIX, whose short waits are no load */
 #define SCANNED_PER_SAMPLE 400 /* processes, on average */
 #define RARELY 8               /* samples between reads of values that hardly change */
 
@@ -287,14 +288,15 @@ static uint32_t demand_of_jobs(const struct sample_of_jobs *jobs, uint32_t used,
  * A node with many processes scans them less often, so that the cost per second stays the same.
  * Until the next scan, it assumes that as many wait as before, or fewer if they use less CPU.
  */
-static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t used)
+static uint32_t demand_of_others(struct sample_node *n, int64_t now_ns, uint32_t used,
+				 uint32_t by_owner)
 {
 	struct process_scan *s = &n->scan;
 	uint32_t processes = 0;
 	struct dirent *e;
 
 	/* Never skip the first scan: it is the baseline for later ones. */
-	if (n->sampled_ns && used < IDLE)
+	if (n->sampled_ns && by_owner < IDLE && used < HELPERS_IDLE)
 		return used;
 	s->used_sum += used;
 	if (s->samples++ < s->pause)
@@ -368,7 +370,8 @@ static void read_tasks(struct sample_node *n, int64_t now_ns, const struct sampl
 		ret->details.runnable = all > jobs->demand ? all : jobs->demand;
 	} else {
 		ret->details.runnable =
-			in_jobs + demand_of_others(n, now_ns, ret->details.busy - of_jobs);
+			in_jobs + demand_of_others(n, now_ns, ret->details.busy - of_jobs,
+						   ret->details.busy - of_mosix);
 	}
 	ret->details.owner_tasks =
 		owner_share(ret->details.runnable - MIN(in_jobs, ret->details.runnable),

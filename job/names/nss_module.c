@@ -45,7 +45,8 @@ static enum nss_status ask(int fd, enum nscd_type type, const char *key, uint32_
 	*ret_error = ENOENT;
 	if (sizeof(head) + head[2] > NSCD_REQUEST_MAX)
 		return NSS_STATUS_NOTFOUND;
-	if (TEMP_FAILURE_RETRY(connect(fd, (const struct sockaddr *)&guest, sizeof(guest))) < 0 ||
+	if (fd < 0 ||
+	    TEMP_FAILURE_RETRY(connect(fd, (const struct sockaddr *)&guest, sizeof(guest))) < 0 ||
 	    TEMP_FAILURE_RETRY(sendmsg(fd, &request, MSG_NOSIGNAL)) < 0 ||
 	    fd_read_full(fd, head, 2 * sizeof(*head)) < 0 ||
 	    fd_read_full(fd, fields, count * sizeof(*fields)) < 0)

@@ -102,7 +102,7 @@ static bool describe(struct process_record *r, size_t room)
 
 	if (read_file(r->pid, "stat", stat, sizeof(stat) - 1) < 0 || !(name = strchr(stat, '(')) ||
 	    !(name_end = strrchr(name, ')')) ||
-	    /* NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel's text */
+	    /* NOLINTNEXTLINE(cert-err34-c): the kernel's text */
 	    sscanf(name_end,
 		   ") %c %*s %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d", &state,
 		   &r->group, &threads) != 3 ||

@@ -163,7 +163,7 @@ static void list_own(const struct passed_request *q)
 	alignas(struct dirent64) char found[TRANSFER_BYTES / 2];
 	uint8_t entries[TRANSFER_BYTES];
 	struct packer p = packer_on(entries, sizeof(entries));
-	const ssize_t len = lseek(dir, (off_t)q->read.offset, SEEK_SET) < 0
+	const ssize_t len = dir < 0 || lseek(dir, (off_t)q->read.offset, SEEK_SET) < 0
 				    ? -1
 				    : getdents64(dir, found, sizeof(found));
 
