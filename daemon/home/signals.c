@@ -24,6 +24,7 @@
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/mfs/barrier.h"
+#include "job/container/job_spec.h"
 
 static void on_barrier(struct mosixd *d, uint64_t job, uint64_t unused)
 {
@@ -153,9 +154,11 @@ int job_signal(struct job *j, uint32_t signal, struct err *e)
 /* Half of the queue stays free for the signals of the whole job. */
 int job_signal_process(struct job *j, uint32_t pid, uint32_t signal)
 {
+	const uint32_t first = j->spec->pid ? j->spec->pid : job_spec_first_pid(j->spec);
 	int r;
 
-	if (parking_is_main_pid(j, pid))
+	/* Such a job must neither be resumed nor recovered just to die. */
+	if (parking_is_main_pid(j, pid) || (pid == first && signal == SIGKILL))
 		return job_signal(j, signal, NULL);
 	if (!job_is_under_way(j) || j->signals.count >= JOB_SIGNALS_MAX / 2)
 		return -EAGAIN;

@@ -46,12 +46,35 @@ static void send_empty_list(uint64_t job, bool is_last)
 	send_list(job, &m);
 }
 
+static void ask_for_list(const struct job *j)
+{
+	Mosix__ProcessList m = MOSIX__PROCESS_LIST__INIT;
+
+	m.has_job = m.has_gen = m.has_repeats = m.repeats = true;
+	m.job = j->id;
+	m.gen = j->copy.gen;
+	if (j->copy.node)
+		(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_PROCESS_LIST_REQUEST,
+				&m.base);
+}
+
+/* A restored job may have waited for these PIDs. */
+static void forget_twins(struct job *j)
+{
+	j->twins.exist = false;
+	for (const struct job *other = jobs_first(j->d); other; other = other->hh.next)
+		if (other->twins.exist && other->spec->restore_file &&
+		    job_spec_first_pid(other->spec) == job_spec_first_pid(j->spec))
+			ask_for_list(other);
+}
+
 void twins_remove(struct job *j)
 {
 	msg_free(steal_ptr(j->twins.end));
-	if (j->twins.exist && !j->d->stopping)
-		send_empty_list(j->id, false);
-	j->twins.exist = false;
+	if (!j->twins.exist || j->d->stopping)
+		return;
+	send_empty_list(j->id, false);
+	forget_twins(j);
 }
 
 static void finish_end(struct job *j)
@@ -60,7 +83,7 @@ static void finish_end(struct job *j)
 
 	if (!m)
 		return;
-	j->twins.exist = false;
+	forget_twins(j);
 	(void)jobs_on_exited(j->d, j->copy.node, m);
 }
 
@@ -130,18 +153,6 @@ static void on_closed(struct conn *c, int error)
 	log_warn("mosix-twins has ended; it will be started again");
 	timer_restart(d->loop, &pause_timer, PAUSE_SECONDS, 0);
 	timer_restart(d->loop, &patience, PAUSE_SECONDS, 0);
-}
-
-static void ask_for_list(const struct job *j)
-{
-	Mosix__ProcessList m = MOSIX__PROCESS_LIST__INIT;
-
-	m.has_job = m.has_gen = m.has_repeats = m.repeats = true;
-	m.job = j->id;
-	m.gen = j->copy.gen;
-	if (j->copy.node)
-		(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_PROCESS_LIST_REQUEST,
-				&m.base);
 }
 
 static void ask_for_lists(struct ev_loop *loop, struct ev_timer *w, int revents)

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "common/fail_point.h"
+#include "job/guest/tether/kills.h"
 
 #define ASKERS_MAX 64
 
@@ -58,7 +59,7 @@ static int carry_out(struct kill_orders *k, const Mosix__Kill *m)
 
 	if (was_sent(k, m))
 		return 0;
-	r = job_copy_signal(k->copy, m->pid, m->forbidden ? 0 : (int)m->signal);
+	r = kills_signal(k->copy, m->pid, m->forbidden ? 0 : (int)m->signal);
 	if (r < 0 || m->forbidden)
 		return r < 0 ? r : -EPERM;
 	if (m->signal)

@@ -54,6 +54,7 @@
 #include "job/guest/proc/of_home.h"
 #include "job/guest/proc/served.h"
 #include "job/guest/system_log.h"
+#include "job/guest/tether/kills.h"
 #include "job/guest/tether/stat_calls.h"
 
 #define FAMILY_BOOST 10 /* nice levels */
@@ -761,7 +762,7 @@ static void signal_process(struct guest *g, const Mosix__GuestSignal *m)
 	if (!job_copy_is_running(&g->copy))
 		return;
 	if (m->seq == g->signal_seq + 1) {
-		if (job_copy_signal(&g->copy, m->pid, (int)m->signal) == 0)
+		if (kills_signal(&g->copy, m->pid, (int)m->signal) == 0)
 			thaw_to_end(g, (int)m->signal);
 		g->signal_seq++;
 	}

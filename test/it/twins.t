@@ -81,6 +81,26 @@ parked() {
 }
 try "a signal for a child of a parked job waits for that child" parked
 
+worker_killed() {
+	gives '137 SIGTERM' <<-'SH'
+		program far <<<'echo $$ >far.pid; worker a & wait'
+		mosix-run --spread --on n2 --send far bash -c 'far & wait $!; echo $? >status; await go' 2>/dev/null & job=$!
+		a=$(pid a); shows comm $a worker; shows comm $(<far.pid) far
+		kill -KILL $(<far.pid); soon '[ -s status ]'; kill $a; soon '[ -s a.log ]'; : >go; wait $job; cat status a.log
+	SH
+}
+try "SIGKILL for a worker of --spread spares its children" worker_killed
+
+restored() {
+	gives '' <<-'SH'
+		job=$(mosix-run -d -n n2 -o /dev/null sleep 994); soon 'a=$(pgrep -fx "sleep 994")'
+		mosixctl checkpoint -q $job saved; second=$(mosix-run -d -n n2 --restore saved --overwrite 2>/dev/null)
+		kill $a; mosixctl wait $job >/dev/null 2>&1 || shows comm $a sleep
+		kill -KILL $a; mosixctl wait $second >/dev/null 2>&1 || [ $? = 137 ]
+	SH
+}
+try "a restored job gets its PIDs when its original has ended" restored
+
 many() {
 	gives 200 <<-'SH'
 		mosix-run -n n2 bash -c 'for i in {1..200}; do { sleep 998 || echo $? >>ends; } 2>/dev/null & done; wait' & job=$!

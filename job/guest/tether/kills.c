@@ -149,6 +149,13 @@ static unsigned int visit(const struct job_copy *c, uint32_t group, enum pass pa
 	return count;
 }
 
+int kills_signal(const struct job_copy *c, uint32_t pid, int sig)
+{
+	if (sig == SIGKILL && job_copy_may_spread(c) && kill_process(c, (pid_t)pid))
+		return 0;
+	return job_copy_signal(c, pid, sig);
+}
+
 bool kills_carry_out(const struct job_copy *c, const struct held_call *call)
 {
 	_cleanup_(target_done) struct target caller = {.dir = -1};

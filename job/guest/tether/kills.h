@@ -12,5 +12,7 @@
 
 /* Returns true if it has carried out this kill() for a process or group. Call it as root. */
 bool kills_carry_out(const struct job_copy *c, const struct held_call *call);
+/* Does job_copy_signal() by the same rule, for a signal from outside the job. */
+int kills_signal(const struct job_copy *c, uint32_t pid, int sig);
 
 #endif
