@@ -129,7 +129,7 @@ _/dev/shm_ only with *--roll-back*. It never resets System V semaphores or messa
 - A family has no *--net* and no GPU, and is never parked.
 - Without *--recover*, the children on a node that dies look killed by SIGKILL.
 - Send SIGKILL to a child from inside the job. From outside it hits the deputy, and the child's last output is lost.
-- In a child, _/proc_ lists only its own processes. In the parent job, it lists the deputy in place of the child.
+- To other processes, _/proc_ shows neither the CPU time nor the memory of a child. The parent job sees its deputy there.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A child may miss a brief write to a file that it has mapped.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.
