@@ -198,8 +198,11 @@ static unsigned int find_room(uid_t uid, uint64_t max_processes)
 static int add_twin(struct job *j, const struct process_record *r, unsigned int looks, gid_t gid)
 {
 	struct twin *t = malloc(sizeof(*t));
-	const int result = t ? twin_start(r, j->uid, gid) : -ENOMEM;
+	int result;
 
+	if (!t)
+		return -ENOMEM;
+	result = twin_start(r, j->uid, gid);
 	if (result < 0) {
 		free(t);
 		return result;

@@ -24,8 +24,10 @@ static struct looks {
 
 int twin_prepare(void)
 {
-	looks = mmap(nullptr, sizeof(*looks), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS,
-		     -1, 0);
+	const int flags = MAP_PRIVATE | MAP_ANONYMOUS;
+
+	/* cppcheck-suppress invalidFunctionArg ; there is no file */
+	looks = mmap(nullptr, sizeof(*looks), PROT_READ | PROT_WRITE, flags, -1, 0);
 	return looks == MAP_FAILED ? -errno : 0;
 }
 

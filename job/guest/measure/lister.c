@@ -207,15 +207,17 @@ static void on_end(struct ev_loop *loop, ev_io *w, int revents)
 
 static bool prepare_inspector(void)
 {
+	const int flags = MAP_SHARED | MAP_ANONYMOUS;
 	void *memory;
 
 	if (lister.found)
 		return true;
 	if (lister.ends.fd < 0)
 		ev_io_set(&lister.ends, epoll_create1(EPOLL_CLOEXEC), EV_READ);
-	memory = lister.ends.fd < 0 ? MAP_FAILED
-				    : mmap(nullptr, PROCESS_LIST_BYTES, PROT_READ | PROT_WRITE,
-					   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (lister.ends.fd < 0)
+		return false;
+	/* cppcheck-suppress invalidFunctionArg ; there is no file */
+	memory = mmap(nullptr, PROCESS_LIST_BYTES, PROT_READ | PROT_WRITE, flags, -1, 0);
 	lister.found = memory == MAP_FAILED ? nullptr : memory;
 	lister.inspector = (struct inspector){.copy = lister.copy, .kept_fd = lister.ends.fd};
 	return lister.found;
