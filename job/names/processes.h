@@ -10,7 +10,7 @@
 constexpr size_t PROCESS_CONTENTS_MAX = 768 << 10;
 
 /* The files of a process or thread that a job may read. The first two have these indexes. */
-enum { PROCESS_ITSELF, PROCESS_THREADS, PROCESS_FILES = 20 };
+enum { PROCESS_ITSELF = 0, PROCESS_THREADS = 1, PROCESS_FILES = 20 };
 
 struct process_file {
 	const char *name;
