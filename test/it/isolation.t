@@ -269,9 +269,11 @@ no_node() {
 			'mount -t proc proc /mnt' 'mount -t sysfs sysfs /mnt' 'mount -t cgroup2 cgroup2 /mnt' \
 			'mount -t tmpfs tmpfs /mnt' 'mknod /tmp/null.$$ c 1 3' 'ls /sys/fs/cgroup | grep .' 'hostname other' \
 			'ip link set lo down' 'unshare -m true && [ $(id -u) = 0 ]' \
-			'unshare -Urm sh -c "umount /proc/sys; mount -o remount,rw,bind /proc/sys; test -w /proc/sys/vm/drop_caches"' \
+			'unshare -Urm sh -c "umount /proc/sys || { mount -o remount,rw,bind /proc/sys; test -w /proc/sys/vm/drop_caches; }"' \
 			'unshare -Urmpf sh -c "mount -t proc proc /mnt && test -w /mnt/sys/vm/drop_caches"' \
 			'nsenter -t 1 -m true' 'nsenter -t 1 -n true'
+		# Only root's job has a read-only /proc/sys; for other users this call changes nothing.
+		[ "$user" != root ] || denied root $n 'unshare -Urm mount -o remount,rw,bind /proc/sys'
 	done
 }
 try "a job cannot change the node that it is on" no_node alice
