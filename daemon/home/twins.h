@@ -8,7 +8,7 @@
 
 #include "daemon/home/jobs.h"
 
-/* Call the first when the jobs are loaded. It connects to the helper of an earlier daemon. */
+/* Call this when the jobs are loaded. It connects to the helper of an earlier daemon. */
 void twins_start(struct mosixd *d);
 void twins_stop(struct mosixd *d);
 

@@ -42,7 +42,7 @@ static bool is_of_job(pid_t pid)
 }
 
 /*
- * This kernel gives the processes of jobs second numbers; their own ones belong to their twins. A
+ * A job's process has a second PID on its node, and only its twin has the one that it knows. A
  * large machine has thousands of kernel threads, and each would cost a job's ps some round trips.
  */
 static bool is_hidden(const struct process_query *q, pid_t pid)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the two halves of the served /proc share. A node's number says all about it. */
+/* served.c and of_home.c share these types. The ID of a FUSE node encodes which file it is. */
 #ifndef MOSIX_JOB_GUEST_PROC_NODE_H
 #define MOSIX_JOB_GUEST_PROC_NODE_H
 
@@ -23,8 +23,7 @@ union node {
 	uint64_t id;
 	struct {
 		uint64_t number : 22, tid : 22, file : 5, kind : 2;
-		/* The kernel keeps the text of a link with its node, so home's get ever new ones.
-		 */
+		/* The kernel caches a link's text, so each lookup of home's gets a new ID. */
 		uint64_t version : 13;
 	};
 };
