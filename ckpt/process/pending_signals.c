@@ -26,6 +26,11 @@ struct pending_masks pending_signals_of(pid_t tid)
 				      number_after(status, "\nShdPnd:", 16)};
 }
 
+bool pending_signals_have_kill(pid_t tid)
+{
+	return pending_signals_of(tid).of_thread >> (SIGKILL - 1) & 1;
+}
+
 static int digest_thread(void *arg, pid_t pid, pid_t tid)
 {
 	const struct pending_masks pending = pending_signals_of(tid);

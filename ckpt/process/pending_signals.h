@@ -16,6 +16,7 @@ struct pending_masks {
 
 /* Both masks are empty if the thread is gone. */
 struct pending_masks pending_signals_of(pid_t tid);
+bool pending_signals_have_kill(pid_t tid);
 /* Returns a number that changes if a thread in @cgroup gets a signal that it lacks, or ends. */
 uint64_t pending_signals_digest(const char *cgroup);
 

@@ -69,6 +69,20 @@ size_t daemon_kept_notices(struct daemon_connection *d, char ***ret_texts)
 	return MIN(d->notice_count, KEPT_NOTICES);
 }
 
+void daemon_ask_names(struct daemon_connection *d, Mosix__LookupKind kind, uint64_t serial,
+		      const void *data, size_t len)
+{
+	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
+
+	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
+	m.job = d->copy->job;
+	m.gen = d->copy->gen;
+	m.serial = serial;
+	m.kind = kind;
+	m.data = (ProtobufCBinaryData){len, (uint8_t *)data};
+	daemon_send(d, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+}
+
 void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
 {
 	Mosix__JobNotice m = MOSIX__JOB_NOTICE__INIT;

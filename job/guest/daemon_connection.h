@@ -27,6 +27,9 @@ int daemon_new(struct daemon_connection **ret, int fd, const struct job_copy *co
 struct chan *daemon_chan(const struct daemon_connection *d);
 /* Sends @m. Drops it if there is no daemon: GuestHello reports the state later. */
 void daemon_send(struct daemon_connection *d, uint16_t type, const ProtobufCMessage *m);
+/* Sends a request to mosix-names at home. It may be lost, so the caller repeats it. */
+void daemon_ask_names(struct daemon_connection *d, Mosix__LookupKind kind, uint64_t serial,
+		      const void *data, size_t len);
 /* Has mosix-run print a line, and home log it. */
 void daemon_tell_user(struct daemon_connection *d, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

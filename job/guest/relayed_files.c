@@ -15,11 +15,11 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "ckpt/process/pending_signals.h"
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/fd.h"
-#include "common/number.h"
 #include "common/system/held_call.h"
 #include "common/system/proc.h"
 #include "job/container/descriptor_spec.h"
@@ -292,14 +292,6 @@ void relayed_files_before_wait(struct relayed_files *r)
 		ev_timer_again(event_loop, &r->tick);
 }
 
-static bool is_killed(pid_t tid)
-{
-	_cleanup_free_ char *status = NULL;
-
-	return proc_read(tid, "status", &status) == 0 &&
-	       number_after(status, "\nSigPnd:", 16) >> (SIGKILL - 1) & 1;
-}
-
 /* Not even SIGKILL ends the wait for an answer, and the deputy may be gone. */
 static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -307,7 +299,7 @@ static void on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	struct request *q, *next;
 
 	DL_FOREACH_SAFE (r->requests, q, next) {
-		if (!q->id || !is_killed(q->tid))
+		if (!q->id || !pending_signals_have_kill(q->tid))
 			continue;
 		if (q->state == REQUEST_NEW)
 			finish(r, q, -EINTR);

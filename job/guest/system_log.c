@@ -22,7 +22,6 @@
 #define LINE_BYTES_MAX (256u << 10) /* above Linux's default limit for a datagram */
 
 static struct {
-	const struct job_copy *copy;
 	struct daemon_connection *daemon;
 	int fd;
 	ev_io io;
@@ -33,15 +32,8 @@ static struct {
 
 static void send_batch(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
-
-	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
-	m.job = relay.copy->job;
-	m.gen = relay.copy->gen;
-	m.serial = relay.serial;
-	m.kind = MOSIX__LOOKUP_KIND__LOOKUP_LOG;
-	m.data = (ProtobufCBinaryData){relay.batch.len, relay.batch.data};
-	daemon_send(relay.daemon, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+	daemon_ask_names(relay.daemon, MOSIX__LOOKUP_KIND__LOOKUP_LOG, relay.serial,
+			 relay.batch.data, relay.batch.len);
 	ev_timer_again(loop, w);
 }
 
@@ -94,7 +86,6 @@ int system_log_listen(const struct job_copy *copy, struct daemon_connection *dae
 
 	if (!of_home)
 		return 0;
-	relay.copy = copy;
 	relay.daemon = daemon;
 	snprintf(a.sun_path, sizeof(a.sun_path), "%s/ext" LOG_SOCKET_OF_GUEST, copy->container.dir);
 	relay.fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

@@ -57,14 +57,8 @@ static void lookup_free(struct lookup *l)
 
 static void ask_home(struct lookup *l)
 {
-	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
-
-	m.has_job = m.has_gen = m.has_serial = m.has_data = true;
-	m.job = l->names->copy->job;
-	m.gen = l->names->copy->gen;
-	m.serial = l->serial;
-	m.data = (ProtobufCBinaryData){l->len, l->request};
-	daemon_send(l->names->daemon, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+	daemon_ask_names(l->names->daemon, MOSIX__LOOKUP_KIND__LOOKUP_USER, l->serial, l->request,
+			 l->len);
 }
 
 void user_names_on_reply(struct user_names *n, const Mosix__NameLookup *m)

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include <sys/socket.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 #include <utlist.h>
 
+#include "ckpt/process/pending_signals.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/number.h"
@@ -210,15 +210,9 @@ static void ask_home(struct waiting *w)
 		.wants_contents = h->opcode != FUSE_GETATTR && h->opcode != FUSE_ACCESS,
 		.deputy = home.copy->spec->pid,
 	};
-	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
 
-	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
-	m.job = home.copy->job;
-	m.gen = home.copy->gen;
-	m.serial = h->unique;
-	m.kind = MOSIX__LOOKUP_KIND__LOOKUP_PROCESS;
-	m.data = (ProtobufCBinaryData){sizeof(query), (uint8_t *)&query};
-	daemon_send(home.daemon, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+	daemon_ask_names(home.daemon, MOSIX__LOOKUP_KIND__LOOKUP_PROCESS, h->unique, &query,
+			 sizeof(query));
 	w->asked_at = ev_now(event_loop);
 }
 
@@ -234,14 +228,6 @@ void of_home_on_reply(const Mosix__NameLookup *m)
 		finish_waiting(w, a, &u);
 }
 
-static bool is_killed(pid_t tid)
-{
-	_cleanup_free_ char *status = nullptr;
-
-	return proc_read(tid, "status", &status) == 0 &&
-	       number_after(status, "\nSigPnd:", 16) >> (SIGKILL - 1) & 1;
-}
-
 static void on_repeat(struct ev_loop *loop, ev_timer *timer, int revents)
 {
 	struct waiting *w, *next;
@@ -251,7 +237,7 @@ static void on_repeat(struct ev_loop *loop, ev_timer *timer, int revents)
 	DL_FOREACH_SAFE (home.waiting, w, next) {
 		if (ev_now(loop) - w->asked_at < REPEAT_SECONDS)
 			continue;
-		if (is_killed((pid_t)w->request.head.pid))
+		if (pending_signals_have_kill((pid_t)w->request.head.pid))
 			fail_waiting(w, EINTR);
 		else
 			ask_home(w);

@@ -80,16 +80,10 @@ static void ask_other_jobs(struct errand *e)
 static void ask_names(struct errand *e)
 {
 	const uint64_t *args = e->result.what.args;
-	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
 	uint32_t words[] = {htole32((uint32_t)args[0]), htole32((uint32_t)args[1])};
 
-	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
-	m.job = e->copy->job;
-	m.gen = e->copy->gen;
-	m.serial = e->serial;
-	m.kind = MOSIX__LOOKUP_KIND__LOOKUP_KILL;
-	m.data = (ProtobufCBinaryData){sizeof(words), (uint8_t *)words};
-	daemon_send(e->daemon, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+	daemon_ask_names(e->daemon, MOSIX__LOOKUP_KIND__LOOKUP_KILL, e->serial, words,
+			 sizeof(words));
 	e->state = ERRAND_AT_DEPUTY;
 	e->asked_at = ev_now(event_loop);
 }

@@ -31,20 +31,13 @@ struct route {
 static int ask_home(struct name_queries *q, struct route route, const struct dns_query *query,
 		    size_t len)
 {
-	Mosix__NameLookup m = MOSIX__NAME_LOOKUP__INIT;
-
 	if (!q->routes && !(q->routes = calloc(ROUTES, sizeof(*q->routes))))
 		return -ENOBUFS;
 	route.serial = ++q->serial;
 	route.server = query->server;
 	q->routes[route.serial % ROUTES] = route;
-	m.has_job = m.has_gen = m.has_serial = m.has_data = m.has_kind = true;
-	m.kind = MOSIX__LOOKUP_KIND__LOOKUP_DNS;
-	m.job = q->copy->job;
-	m.gen = q->copy->gen;
-	m.serial = route.serial;
-	m.data = (ProtobufCBinaryData){offsetof(struct dns_query, bytes) + len, (uint8_t *)query};
-	daemon_send(q->daemon, MOSIX__MSG_TYPE__MSG_NAME_REQUEST, &m.base);
+	daemon_ask_names(q->daemon, MOSIX__LOOKUP_KIND__LOOKUP_DNS, route.serial, query,
+			 offsetof(struct dns_query, bytes) + len);
 	return 0;
 }
 

@@ -20,7 +20,6 @@
 
 /* The owner sets the first two fields, and leaves the others zeroed. */
 struct name_queries {
-	const struct job_copy *copy;
 	struct daemon_connection *daemon;
 
 	struct name_server {

@@ -913,7 +913,7 @@ struct tether *tether_new(struct job_copy *copy, struct daemon_connection *daemo
 	t->carried = carried;
 	t->queue = (struct call_queue){.on_call = on_call, .on_change = on_change, .arg = t};
 	t->pulls = (struct pulls){.copy = copy, .daemon = daemon, .carried = carried};
-	t->queries = (struct name_queries){.copy = copy, .daemon = daemon};
+	t->queries = (struct name_queries){.daemon = daemon};
 	t->sockets = socket_calls_new(carried, streams_lane(streams));
 	t->errand = errand_new(copy, daemon, streams);
 	if (t->sockets && t->errand)
