@@ -81,11 +81,12 @@ only on one node, so a job comes home to take one.
 Locks move with their job, even while others wait for them. There are exceptions. A job that needs its home under such
 a lock may wait for good, so start it with *mosix-run -h*.
 
-- A POSIX write lock, as of *lockf*(3), cannot leave home while another program has the file open. It cannot come home
-  while a program there has the file open, or while another job has locked a part of it.
+- A POSIX write lock, as of *lockf*(3), cannot leave home while another program has the file open. To come home, it
+  briefly stops your programs there that have the file open. It cannot come if one is traced or is another user's, or if
+  the file is another user's.
 - Once such a lock has come home, it stays there while the job has the file mapped, as LMDB does.
-- Other write locks cannot come home past such a program if the job has used O_DIRECT, or has set O_APPEND after the
-  *open*(2). Nor can an open file description lock, unless its descriptor can both read and write.
+- A *flock*(2) cannot come home past a program that has the file open if the job has used O_DIRECT, or has set O_APPEND
+  after the *open*(2).
 - No write lock moves if its file is deleted, or if the job has locks of several kinds on that file.
 
 A client loses its locks if its connection is broken for a minute, or if *mosix-mfsd* dies. It then takes them again.

@@ -18,6 +18,7 @@
 #include "ckpt/criu/image_fix.h"
 #include "ckpt/locks/adoption.h"
 #include "ckpt/locks/descriptor_locks.h"
+#include "ckpt/locks/rivals.h"
 #include "ckpt/process/tasks.h"
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -60,8 +61,9 @@ static int explain_refusal(const char *name, pid_t inner, const char *verb, int 
 	const char *why = strerror(-r);
 
 	if (r == -EBUSY)
-		why = "the file is mapped or also open elsewhere, perhaps in a program that waits "
-		      "for the lock";
+		why = *verb == 'l' ? "the file is mapped or also open elsewhere"
+				   : "the file is also open in a program that is traced, or that "
+				     "belongs to another user";
 	else if (r == -EMEDIUMTYPE)
 		why = "the file is also open elsewhere, and the server has opened it in another "
 		      "way";
@@ -330,6 +332,7 @@ void lock_loans_done(struct lock_loans *l)
 		fd_close(l->descriptions[i]);
 	free(steal_ptr(l->descriptions));
 	l->count = 0;
+	l->rivals = fd_close(l->rivals);
 }
 
 /* Returns the description that the job adopts for the offer at @index, or -1. */
@@ -399,6 +402,17 @@ static bool ask_for_description(struct lock_loans *l, size_t index, const struct
 	       l->descriptions[index] >= 0;
 }
 
+static int borrow_past_rivals(struct lock_loans *l, const struct mfs_locks_request *rq)
+{
+	struct ucred server;
+
+	if (l->rivals < 0 && getsockopt(l->connection, SOL_SOCKET, SO_PEERCRED, &server,
+					&(socklen_t){sizeof(server)}) == 0)
+		l->rivals = rivals_start(rq->uid, server.pid);
+	return l->rivals < 0 ? -EBUSY
+			     : ask_server(&l->connection, rq, l->rivals, &(struct mfs_ticket){});
+}
+
 int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, struct lock_loans *loans,
 			 struct err *e)
 {
@@ -413,6 +427,8 @@ int lock_handover_borrow(Worker__Extra *extra, pid_t guest, uid_t uid, struct lo
 			r = parse_offer(o, &rq.locks);
 			if (r == 0)
 				r = ask_server(&loans->connection, &rq, -1, &unused);
+			if (r == -EBUSY && o->kind != LOCK_KIND_FLOCK)
+				r = borrow_past_rivals(loans, &rq);
 		} else if (o->same_as >= i || extra->lock_offers[o->same_as]->kind != BORROWED) {
 			continue;
 		}
@@ -546,6 +562,8 @@ static int join_offer(const struct arrival *a, pid_t pid, size_t index)
 int lock_handover_join(const char *cgroup, const Worker__Extra *extra,
 		       const struct lock_loans *loans, struct err *e)
 {
+	if (loans->rivals >= 0 && fd_poll(loans->rivals, POLLIN, 0))
+		return err_set(e, -ENOLCK, "mosix-rivals ended while it guarded the job's locks.");
 	return extra->n_lock_offers
 		       ? each_offer(&(struct arrival){cgroup, extra, loans, e}, join_offer)
 		       : 0;

@@ -3,7 +3,8 @@
  * Hands a job's write locks from its old copy to the new one, so that they are never free
  * (doc/files.md). The source's worker offers them at the file's server. At the destination criu
  * would wait for the old copy. So the worker joins the offers instead. At home it borrows the locks
- * or, if the server cannot free them, has the job adopt their description (adoption.h).
+ * while their rivals stand still (rivals.h) or, if the server cannot free them, has the job adopt
+ * their description (adoption.h).
  */
 #ifndef MOSIX_CKPT_LOCKS_LOCK_HANDOVER_H
 #define MOSIX_CKPT_LOCKS_LOCK_HANDOVER_H
@@ -27,6 +28,7 @@ struct lock_offers {
 /* Holds the connection and the descriptions that a worker at home gets from the server. */
 struct lock_loans {
 	int connection;    /* the caller sets it to -1 at first, and closes it */
+	int rivals;        /* of rivals_start(); at first -1 too */
 	int *descriptions; /* to adopt, or -1, by the index of their offers */
 	size_t count, size;
 };

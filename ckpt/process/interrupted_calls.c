@@ -584,6 +584,11 @@ static int change_regs(pid_t tid, uint64_t usec,
 	return r < 0 ? r : 1;
 }
 
+void call_repair(pid_t tid)
+{
+	(void)change_regs(tid, 0, repair_regs);
+}
+
 /* Once a freeze is requested, any other sleep that could last is uninterruptible. */
 static bool has_frozen(pid_t tid)
 {

@@ -55,9 +55,11 @@ void calls_done(struct call_waits *w);
  * and go on with the writes that it has cut short (short_writes.h).
  */
 int calls_repair(const char *cgroup, struct call_waits *w);
+/* The same for one thread that the caller has stopped. Its timeout starts anew. */
+void call_repair(pid_t tid);
 /*
- * Does the latter, which changes the job's memory, and renews sleeps (resumed_sleeps.h). Returns
- * -ERESTART if a dump would end one.
+ * Lets those writes go on, which changes the job's memory, and renews sleeps (resumed_sleeps.h).
+ * Returns -ERESTART if a dump would end one.
  */
 int calls_prepare_dump(const char *cgroup);
 /* Calls calls_repair(), then thaws the cgroup. */

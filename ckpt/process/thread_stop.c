@@ -117,8 +117,7 @@ int thread_interrupt(pid_t tid, int signal)
 	}
 }
 
-/* True for a zombie, and for an idle thread of a deputy (cli/run/deputy/hold_thread.h). */
-static bool never_runs(pid_t tid)
+bool thread_never_runs(pid_t tid)
 {
 	_cleanup_free_ char *status = NULL, *name = NULL;
 	pid_t tracer;
@@ -141,7 +140,7 @@ int thread_stop(struct thread_stop *t, pid_t tid)
 	if (tasks_has_vfork_child(tid))
 		return -EBUSY;
 	r = thread_seize(tid, 0);
-	if (r == -EPERM && never_runs(tid))
+	if (r == -EPERM && thread_never_runs(tid))
 		return -ESRCH;
 	if (r < 0)
 		return r;

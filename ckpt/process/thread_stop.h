@@ -29,6 +29,8 @@ struct thread_stop {
  * its child is frozen or stopped.
  */
 int thread_stop(struct thread_stop *t, pid_t tid);
+/* True for a zombie, and for an idle thread of a deputy (cli/run/deputy/hold_thread.h). */
+bool thread_never_runs(pid_t tid);
 /* Only begins to trace it, with the ptrace(2) @options. Returns 0 or a negative errno. */
 int thread_seize(pid_t tid, long options);
 /* These return 0 or a negative errno at once. A thread that goes on takes @signal, or none. */

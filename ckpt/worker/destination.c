@@ -634,7 +634,7 @@ static int destination_fail(struct destination *d)
 
 int worker_destination(struct worker *w)
 {
-	struct destination d = {.w = w, .images_fd = -1, .loans.connection = -1};
+	struct destination d = {.w = w, .images_fd = -1, .loans = {.connection = -1, .rivals = -1}};
 	int r = spawn_criu(&d);
 
 	if (r < 0) {

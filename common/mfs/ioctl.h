@@ -79,7 +79,8 @@ struct mfs_locks_request {
 		 * Frees @locks for the descendants of @guest (mfsfuse/server/locks/transfers.h).
 		 * Errors: ENOLCK, the ticket is another server's; EBUSY, a program of this node has
 		 * the file open, or another client has a lock on it; EOPNOTSUPP, its file system
-		 * cannot tell that; EPERM, it is not the own file of @uid.
+		 * cannot tell that; EPERM, it is not the own file of @uid. Record locks may have
+		 * rivals if a socket for struct mfs_rivals comes with the request.
 		 */
 		MFS_LOCKS_BORROW,
 		MFS_LOCKS_KEEP, /* the loans of this connection are final; there is no reply */
@@ -100,6 +101,11 @@ struct mfs_locks_request {
 	int32_t guest;
 	uint32_t uid; /* of the job */
 	struct mfs_join locks;
+};
+
+/* The answer is a bool: those who have this file open are stopped until the socket is closed. */
+struct mfs_rivals {
+	uint64_t device, inode;
 };
 
 struct mfs_locks_reply {

@@ -110,8 +110,14 @@ job=roams kinds='flock ofd posix'
 try_or_end "a job away from home holds a POSIX lock too" begin n2
 try "it keeps them when the destination's worker is killed" aborted n3 ckpt.restored kill
 try "it takes them to the rival's node while the source's mosix-mfs is killed" client_killed n2 n3
-try "its POSIX lock does not move home while a rival there has the file open, and the refusal says so" \
-	refused n1 "locked for writing, $job_base/work/roams/posix, in process [0-9]+, .*also open elsewhere"
+stranger() {
+	lab sh n1 sh -c "cd $job_base/work/$job; exec 3<posix; touch opened; until [ -e drop ]; do sleep 0.05; done" &
+	wait_for 20 here 'test -e opened'
+	refused n1 "locked for writing, $job_base/work/roams/posix, in process [0-9]+, .*belongs to another user"
+	here 'touch drop'
+	wait $!
+}
+try "its POSIX lock does not stop another user's program to come home, and the refusal says so" stranger
 try "its unlocking lets the rivals in" unlocks
 try "so does closing the files after another move" closes n2
 
@@ -171,14 +177,44 @@ appends() {
 job=appends
 try "a job that appends to such a file is saved only away from home" appends
 
-job=awaited-away kinds='flock ofd posix' places=away
-try_or_end "a rival on another node waits for all three kinds" begin n2
+# The bystander has the file open too, and waits in calls that a stop would end.
+job=awaited-posix kinds='flock ofd posix'
+bystander() {
+	begin n2
+	here "python3 $program bystander >bystander" >/dev/null 2>&1 </dev/null &
+	wait_for 20 here 'grep -q ready bystander'
+}
+undisturbed() {
+	here 'touch enough'
+	wait_for 20 here 'grep -q wrote bystander'
+	assert_eq "$(here 'tail -n 1 bystander')" "waited for 1, wrote 1000000"
+}
+try_or_end "rivals at home and away wait for all three kinds" bystander
 try "the job keeps them when its move home fails" aborted n1 destination.restored error
 try "it keeps them when home's worker is killed" aborted n1 ckpt.restored kill
 try "it takes them home" moved n1
-try "its unlocking lets the rival in" unlocks
+try "a program that has stood still for that has noticed nothing" undisturbed
+try "its unlocking lets the rivals in" unlocks
 try "so does closing the files after another move home" comes_and_closes
-places='home away'
+
+tracer_killed() {
+	needs_fail_points
+	job_dir "$job"
+	job_start "$job" -n n2 -- "python3 $program write"
+	wait_for 30 job_more_lines "$job" 0
+	here 'exec 3<posix; touch opened; until [ -e drop ]; do sleep 0.05; done' &
+	wait_for 20 here 'test -e opened'
+	fault n1 mfs.lent pause
+	fails lab sh n1 mosixctl migrate "$(job_id "$job")" n1 &
+	wait_for 20 lab sh n1 test -e /run/mosix-fail/mfs.lent.reached
+	lab sh n1 sh -c 'kill -KILL $(pgrep -x mosix-rivals); rm -r /run/mosix-fail'
+	wait $!
+	wait_for 20 job_ended "$job"
+	here 'touch drop'
+	assert_match "$(here 'cat err')" 'Input/output error'
+}
+job=untraced
+try "a job gets an error if its rivals have run while its lock was free" tracer_killed
 
 # The server has freed the locks for the new copy, which does not exist yet.
 lent() {

@@ -13,8 +13,11 @@
 # write_locks.py log: appends to a file under a flock, and sends the descriptor only at "stop".
 # write_locks.py twice: holds a POSIX write lock until "stop", and has its file open a second time.
 # write_locks.py write: holds a POSIX write lock, and writes to its file until that fails.
+# write_locks.py bystander: has the file open, and waits in epoll_wait() and write() until "enough".
+import ctypes
 import fcntl
 import os
+import select
 import socket
 import struct
 import sys
@@ -116,6 +119,25 @@ def write():
         time.sleep(0.05)
 
 
+def bystander():
+    os.open("posix", os.O_RDONLY)
+    poller, (news, tell), (reader, writer) = select.epoll(), os.pipe(), os.pipe()
+    poller.register(news, select.EPOLLIN)
+    results = {}
+    calls = {"waited for": lambda: ctypes.CDLL(None).epoll_wait(poller.fileno(), bytes(64), 1, -1),
+             "wrote": lambda: os.write(writer, bytes(1000000))}
+    threads = [threading.Thread(target=lambda name=name: results.update({name: calls[name]()})) for name in calls]
+    for thread in threads:
+        thread.start()
+    print("ready", flush=True)
+    wait_for("enough")
+    os.write(tell, b"x")
+    threading.Thread(target=os.fdopen(reader, "rb").read, args=(1000000,), daemon=True).start()
+    for thread in threads:
+        thread.join()
+    print(", ".join(f"{name} {results[name]}" for name in calls), flush=True)
+
+
 def send(fd):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as outsider:
         outsider.connect("socket")
@@ -171,6 +193,8 @@ elif sys.argv[1] == "twice":
     twice()
 elif sys.argv[1] == "write":
     write()
+elif sys.argv[1] == "bystander":
+    bystander()
 elif sys.argv[1] == "lend":
     lend()
 elif sys.argv[1] == "log":

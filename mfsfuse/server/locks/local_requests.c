@@ -16,7 +16,7 @@
 #include "mfsfuse/wire/start_thread.h"
 
 struct item {
-	int offered; /* or -1 */
+	int offered; /* what has come with the request, or -1 */
 	struct lock_transfer *transfer;
 };
 
@@ -54,7 +54,7 @@ static enum client_state serve_request(int connection, struct item *ret)
 	if (rq.kind == MFS_LOCKS_OFFER && ret->offered >= 0)
 		rp.error = -lock_offer_make(ret->offered, NULL, &rp.ticket);
 	else if (rq.kind == MFS_LOCKS_BORROW)
-		rp.error = -lock_transfer_begin_in(&rq, &ret->transfer);
+		rp.error = -lock_transfer_begin_in(&rq, ret->offered, &ret->transfer);
 	else if (rq.kind == MFS_LOCKS_PLEDGE && ret->offered >= 0)
 		rp.error = -lock_transfer_begin_out(&rq, ret->offered, &rp.ticket, &ret->transfer);
 	else

@@ -47,12 +47,29 @@ static void note_session(struct session *s, void *arg)
 }
 
 /* A signal may arrive just before its thread blocks, so it is repeated. */
-static void end_owners(struct session *s, const struct mfs_fh *node)
+static bool end_owners(struct session *s, const struct mfs_fh *node)
 {
-	for (int i = 0; i < WAKE_TRIES && !lock_owners_end_idle(s, node); i++) {
+	for (int i = 0; i < WAKE_TRIES; i++) {
+		if (lock_owners_end_idle(s, node))
+			return true;
 		requests_wake(s, node);
 		usleep(WAKE_PAUSE_USEC);
 	}
+	return false;
+}
+
+bool own_opens_end_requests(const struct mfs_fh *node)
+{
+	struct search all = {.node = node};
+	bool have_ended = true;
+
+	sessions_each(note_session, &all);
+	for (size_t i = 0; i < all.session_count; i++) {
+		have_ended &= end_owners(all.sessions[i], node);
+		session_put(all.sessions[i]);
+	}
+	free(all.sessions);
+	return have_ended;
 }
 
 /* A file system without leases may take long to close a file. */
@@ -107,9 +124,8 @@ bool own_opens_are_all(int fd, const struct mfs_fh *node)
 	struct search all = {.node = node};
 	bool is_alone;
 
+	(void)own_opens_end_requests(node);
 	sessions_each(note_session, &all);
-	for (size_t i = 0; i < all.session_count; i++)
-		end_owners(all.sessions[i], node);
 	for (size_t i = 0; i < all.session_count; i++)
 		suspend_files(&all, all.sessions[i]);
 	for (size_t i = 0; i < all.file_count; i++)

@@ -14,5 +14,8 @@
  * must cover that inode, whose handle is @node. May return false if a client is using it just now.
  */
 bool own_opens_are_all(int fd, const struct mfs_fh *node);
+/* Only makes the clients' requests for record locks wait for that transfer. False if one goes on.
+ */
+bool own_opens_end_requests(const struct mfs_fh *node);
 
 #endif

@@ -359,6 +359,17 @@ void lock_owner_note_change(struct session *s, struct lock_owner *o, bool is_unl
 		lock_owner_set_unlocked(s, o, false);
 }
 
+int lock_owner_offer(struct session *s, struct lock_owner *o, struct mfs_ticket *ret)
+{
+	int r;
+
+	o->shared = true;
+	r = lock_offer_make(o->fd, &o->key.node, ret);
+	LOCK_SCOPE(&s->lock);
+	o->joined = *ret;
+	return r;
+}
+
 int lock_owner_join(struct session *s, struct lock_owner *o, int offered,
 		    const struct mfs_ticket *ticket)
 {
@@ -392,11 +403,11 @@ bool lock_owners_end_idle(struct session *s, const struct mfs_fh *node)
 
 	pthread_mutex_lock(&s->lock);
 	for (struct lock_owner *o = s->lock_owners; o; o = o->hh.next) {
-		if (o->shared || o->lost || !mfs_fh_equal(&o->key.node, node))
+		if (o->lost || !mfs_fh_equal(&o->key.node, node))
 			continue;
 		if (o->refs)
 			are_all_idle = false;
-		else if (ARRAY_APPEND(idle, size, count, o) >= 0)
+		else if (!o->shared && ARRAY_APPEND(idle, size, count, o) >= 0)
 			o->refs++;
 	}
 	pthread_mutex_unlock(&s->lock);

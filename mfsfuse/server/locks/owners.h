@@ -39,6 +39,8 @@ void lock_owner_set_shared(struct lock_owner *o, bool shared);
 bool lock_owner_is_lost(const struct lock_owner *o);
 /* Call this after the owner has taken or released a lock. */
 void lock_owner_note_change(struct session *s, struct lock_owner *o, bool is_unlock);
+/* Offers the owner's description. Returns 0 or a negative errno. */
+int lock_owner_offer(struct session *s, struct lock_owner *o, struct mfs_ticket *ret);
 /* Makes the owner share the description @offered. Returns 0 or a negative errno. */
 int lock_owner_join(struct session *s, struct lock_owner *o, int offered,
 		    const struct mfs_ticket *ticket);
@@ -56,8 +58,8 @@ void lock_owners_release(struct session *s, uint64_t file);
 bool lock_owners_end_idle(struct session *s, const struct mfs_fh *node);
 void lock_owners_free(struct session *s);
 /*
- * Tells the clients that have joined the offer @ticket that it lacks its locks: they must connect
- * again, and then fail to retake them.
+ * Tells the clients that have made or joined the offer @ticket that it lacks its locks: they must
+ * connect again, and then fail to retake them.
  */
 void lock_owners_lose(const struct mfs_ticket *ticket);
 bool lock_owners_has_lost(struct session *s);

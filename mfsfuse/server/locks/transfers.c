@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/pidfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <utlist.h>
@@ -36,6 +37,7 @@
 
 #define TRIES 40 /* to find a moment when nobody else has the file open */
 #define PAUSE_USEC 5000
+#define OPEN_USEC 100000 /* for an open() that has passed the gate to give a descriptor */
 #define STATUS_MAX (1u << 20)
 
 struct lock_transfer {
@@ -43,6 +45,7 @@ struct lock_transfer {
 	int fd;     /* the description through which the old copy has locked */
 	int holder; /* see lock_transfer_holder() */
 	int heir;   /* the offered description of an outgoing transfer, or -1 */
+	int rivals; /* see lock_transfer_begin_in() */
 	dev_t device;
 	ino_t inode;
 	pid_t guest;
@@ -177,13 +180,26 @@ static void open_gate(struct lock_transfer *t)
 
 /* ------------------------------------------------------------------ the locks */
 
+static bool stop_rivals(const struct lock_transfer *t)
+{
+	const struct mfs_rivals file = {t->device, t->inode};
+	bool are_stopped = false;
+
+	usleep(OPEN_USEC);
+	return send(t->rivals, &file, sizeof(file), MSG_NOSIGNAL) == sizeof(file) &&
+	       fd_read_full(t->rivals, &are_stopped, sizeof(are_stopped)) == 0 && are_stopped;
+}
+
 static bool is_alone(const struct lock_transfer *t)
 {
 	struct mfs_fh node;
 
 	if (t->holder >= 0)
 		return lease_is_alone_shared(t->fd);
-	return lock_offer_find_node(&t->locks.ticket, &node) && own_opens_are_all(t->fd, &node);
+	if (!lock_offer_find_node(&t->locks.ticket, &node))
+		return false;
+	return t->rivals < 0 ? own_opens_are_all(t->fd, &node)
+			     : own_opens_end_requests(&node) && stop_rivals(t);
 }
 
 static int close_gate_if_alone(struct lock_transfer *t)
@@ -248,8 +264,12 @@ static int transfer_new(const struct mfs_locks_request *rq, struct lock_transfer
 		return -ENOMEM;
 	/* The gate would end with this program, so an upgrade must wait. */
 	quiesce_enter(MFS_OP_JOIN_LOCKS);
-	*t = (struct lock_transfer){
-		.fd = -1, .holder = -1, .heir = -1, .guest = rq->guest, .locks = rq->locks};
+	*t = (struct lock_transfer){.fd = -1,
+				    .holder = -1,
+				    .heir = -1,
+				    .rivals = -1,
+				    .guest = rq->guest,
+				    .locks = rq->locks};
 	*ret = t;
 	return 0;
 }
@@ -277,20 +297,22 @@ static int find_moment(struct lock_transfer *t, uid_t uid)
 	t->device = st.st_dev;
 	t->inode = st.st_ino;
 	r = close_gate_if_alone(t);
-	for (int i = 1; r == -EBUSY && i < TRIES; i++) {
+	for (int i = 1; r == -EBUSY && t->rivals < 0 && i < TRIES; i++) {
 		usleep(PAUSE_USEC);
 		r = close_gate_if_alone(t);
 	}
 	return r;
 }
 
-int lock_transfer_begin_in(const struct mfs_locks_request *rq, struct lock_transfer **ret)
+int lock_transfer_begin_in(const struct mfs_locks_request *rq, int rivals,
+			   struct lock_transfer **ret)
 {
 	struct lock_transfer *t;
 	int r = transfer_new(rq, &t);
 
 	if (r < 0)
 		return r;
+	t->rivals = rivals;
 	t->fd = lock_offer_copy(&rq->locks.ticket);
 	r = find_moment(t, rq->uid);
 	if (r < 0) {
@@ -375,6 +397,9 @@ void lock_transfer_end(struct lock_transfer *t, bool keeps)
 {
 	if (t->holder >= 0) {
 		end_outgoing(t, keeps);
+	} else if (!keeps && t->rivals >= 0 && fd_poll(t->rivals, POLLIN, 0)) {
+		log_warn("A job has lost its locks, because mosix-rivals ended during its move");
+		lock_owners_lose(&t->locks.ticket);
 	} else {
 		while (!keeps && take_locks(t->fd, &t->locks) == -EAGAIN && is_still_offered(t))
 			usleep(PAUSE_USEC);

@@ -2,8 +2,8 @@
 /*
  * Transfers a job's write locks to its new copy on this node, which takes them in the kernel like
  * any local program (doc/files.md). The server has to release them for that. It does so only while
- * no program of this node has the file open. Until the transfer ends, it keeps those from opening
- * the file, and its clients from locking it.
+ * no running program of this node has the file open. Until the transfer ends, it keeps others from
+ * opening the file, and its clients from locking it.
  *
  * An outgoing transfer is the reverse, for POSIX locks that leave this node. The server offers a
  * description without locks, reserves these for the old copy, and takes them when that copy has
@@ -22,9 +22,11 @@ struct lock_transfer;
 void lock_transfers_start(void);
 /*
  * Releases the offered locks. Only the guest and its descendants may open their file from now on.
- * Returns 0, or one of the errors of MFS_LOCKS_BORROW as a negative errno.
+ * @rivals is a socket for struct mfs_rivals, which is borrowed until the end, or -1. Returns 0, or
+ * one of the errors of MFS_LOCKS_BORROW as a negative errno.
  */
-int lock_transfer_begin_in(const struct mfs_locks_request *rq, struct lock_transfer **ret);
+int lock_transfer_begin_in(const struct mfs_locks_request *rq, int rivals,
+			   struct lock_transfer **ret);
 /*
  * Like lock_transfer_begin_in(), for the locks that a frozen process holds through @fd, which is
  * borrowed. Returns 0, or one of the errors of MFS_LOCKS_PLEDGE as a negative errno.

@@ -330,8 +330,7 @@ int op_offer_locks(struct request *rq, struct reply *rp)
 		o = lock_owner_find(rq);
 		if (!o)
 			return -ENOLCK;
-		lock_owner_set_shared(o, true);
-		r = lock_offer_make(lock_owner_fd(o), &rq->h.node, &ticket);
+		r = lock_owner_offer(rq->s, o, &ticket);
 		lock_owner_put(rq->s, o);
 	}
 	pack_raw(&rp->out, &ticket, sizeof(ticket));
