@@ -355,11 +355,13 @@ bool move_is_automatic(const struct job *j)
 
 /*
  * Returns true if @who may displace the job's current and queued moves: a user's request takes
- * precedence over automatic moves.
+ * precedence over automatic moves, and waits for the end of one that has failed.
  */
 static bool can_displace(const struct job *j, const struct requester *who)
 {
-	return !who->by_daemon && (!job_is_moving(j) || move_is_automatic(j)) &&
+	return !who->by_daemon &&
+	       (!job_is_moving(j) || move_is_automatic(j) ||
+		j->move.arbiter->machine.state == ARBITER_ABORTING) &&
 	       (!j->move.queued || move_queue_is_automatic(j));
 }
 

@@ -10,13 +10,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/cleanup.h"
 #include "common/job_id.h"
 #include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/reconcile.h"
 #include "daemon/moves/move_priv.h"
+
+constexpr double DELAY_SECONDS = 0.01;
 
 const char *move_title(const struct move *mv)
 {
@@ -64,7 +68,29 @@ static void move_free(struct move *mv)
 	if (mv->machine.role == HANDOVER_ARBITER)
 		arbiter_release_job(mv);
 	explicit_bzero(mv->key, sizeof(mv->key));
+	msg_free(mv->delayed);
 	free(mv);
+}
+
+static void on_delay_over(struct ev_loop *loop, struct ev_timer *w, int revents)
+{
+	struct move *mv = w->data;
+	_cleanup_(msg_freep) Mosix__MovePrepare *m = steal_ptr(mv->delayed);
+	struct mosixd *d = mv->d;
+
+	move_free(mv);
+	move_prepare(d, m);
+}
+
+bool move_delay(struct move *mv, const Mosix__MovePrepare *m)
+{
+	if (!mv->delayed)
+		mv->delayed = msg_copy(&m->base);
+	if (!mv->delayed)
+		return false;
+	ev_set_cb(&mv->timer, on_delay_over);
+	timer_restart(mv->d->loop, &mv->timer, DELAY_SECONDS, 0.0);
+	return true;
 }
 
 void moves_free(struct mosixd *d)
@@ -74,6 +100,7 @@ void moves_free(struct mosixd *d)
 	DL_FOREACH_SAFE (d->moves, mv, tmp) {
 		ev_timer_stop(d->loop, &mv->timer);
 		explicit_bzero(mv->key, sizeof(mv->key));
+		msg_free(mv->delayed);
 		free(mv);
 	}
 	d->moves = NULL;

@@ -65,6 +65,7 @@ struct move {
 	Mosix__MoveBegin *begin;        /* set only while its event is handled */
 	Mosix__MovePrepare *prepare;    /* likewise */
 	const struct chan_frame *frame; /* from the guest; likewise */
+	Mosix__MovePrepare *delayed;    /* until the copy of an earlier attempt is gone */
 	enum handover_guest_command last_guest_command;
 };
 
@@ -82,6 +83,8 @@ struct move *move_new(struct mosixd *d);
 /* Adds @mv to the list that move_find() searches. */
 void move_register(struct move *mv);
 struct move *move_find(struct mosixd *d, enum handover_role role, uint32_t home, uint64_t move);
+/* Delivers @m again in a moment, unless an event ends @mv first. Returns false without memory. */
+bool move_delay(struct move *mv, const Mosix__MovePrepare *m);
 /* Handles @ev and any events that result from it. May free @mv. */
 void move_step(struct move *mv, const struct handover_event *ev);
 /* Returns "Move 1:17 of job 1.5 (source)" or the like, in a static buffer. */
@@ -169,7 +172,9 @@ void participant_on_copy_exited(struct copy *c);
 void participant_on_guest_died(struct copy *c);
 void participant_on_guest_reconnected(struct copy *c);
 
-/* receive.c: handlers for messages from nodes. Each returns -EPROTO if its message is invalid. */
+/* receive.c: acts on a valid @m. */
+void move_prepare(struct mosixd *d, Mosix__MovePrepare *m);
+/* Handlers for messages from nodes. Each returns -EPROTO if its message is invalid. */
 int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m);
 int moves_on_prepare_result(struct mosixd *d, uint32_t from, Mosix__MovePrepareResult *m);
 int moves_on_begin(struct mosixd *d, uint32_t from, Mosix__MoveBegin *m);

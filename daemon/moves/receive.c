@@ -35,20 +35,26 @@ static bool is_valid_event(const struct handover_event *ev, uint32_t home)
 
 /* ------------------------------------------------------------------ to source, destination */
 
+void move_prepare(struct mosixd *d, Mosix__MovePrepare *m)
+{
+	const struct handover_event ev = MESSAGE_EVENT(jobid_home(m->job), HANDOVER_MSG_PREPARE, m);
+	struct move *mv = participant_for(d, HANDOVER_DESTINATION, &ev.ref);
+
+	if (!mv || (handover_meets_leftover(&mv->machine) && move_delay(mv, m)))
+		return;
+	mv->prepare = m;
+	move_step(mv, &ev);
+}
+
 int moves_on_prepare(struct mosixd *d, uint32_t from, Mosix__MovePrepare *m)
 {
-	struct handover_event ev = MESSAGE_EVENT(from, HANDOVER_MSG_PREPARE, m);
-	struct move *mv;
+	const struct handover_event ev = MESSAGE_EVENT(from, HANDOVER_MSG_PREPARE, m);
 
 	if (!is_valid_event(&ev, from) || !m->spec)
 		return -EPROTO;
 	if (copies_await_admission(d, from, m->spec->uid))
 		return CONN_FRAME_LATER;
-	mv = participant_for(d, HANDOVER_DESTINATION, &ev.ref);
-	if (!mv)
-		return 0;
-	mv->prepare = m;
-	move_step(mv, &ev);
+	move_prepare(d, m);
 	return 0;
 }
 

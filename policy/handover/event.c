@@ -218,6 +218,11 @@ static bool is_guard_met(enum handover_guard guard, const struct handover *m,
 	return false;
 }
 
+bool handover_meets_leftover(const struct handover *m)
+{
+	return m->state == HANDOVER_NONE && is_guard_met(GUARD_RESTORED, m, nullptr);
+}
+
 const struct handover_row *handover_find_row(const struct handover *m,
 					     const struct handover_event *ev)
 {

@@ -288,6 +288,8 @@ bool handover_is_current(const struct handover_job *job, const struct handover_r
  * carried out its last command yet. A copy without a machine has the state that its guest reports.
  */
 enum handover_copy handover_listed_as(const struct handover *m);
+/* True for a new destination that would refuse its move because an earlier attempt has a copy. */
+bool handover_meets_leftover(const struct handover *m);
 
 const char *handover_role_name(enum handover_role role);
 const char *handover_state_name(enum handover_role role, unsigned int state);

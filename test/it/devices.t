@@ -78,7 +78,7 @@ moves_later() {
 		for step in "23": os.system(f": >{step}; await go{step}; where"); os.write(master, b"line\n"); os.write(1, os.read(slave, 9))'
 		mosix-run -n home terminal >out &
 		await 1; mosixctl migrate -q $! n2 2>&1 | tr -s '\n ' ' ' | grep -o 'has /dev/test/open'
-		move() { until mosixctl migrate -q $! $1 2>said; do grep -q 'being cleaned up' said || { cat said; exit 1; }; done; }
+		move() { mosixctl migrate -q $! $1; }
 		: >go1; await 2; move n2; : >go2; await 3; move n1; : >go3; wait $!; cat out
 	SH
 }

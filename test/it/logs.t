@@ -110,8 +110,7 @@ locks() {
 		is_free() { flock -n log echo free || echo locked; }
 		mosix-run -n n1 job 'fcntl.lockf(1, fcntl.LOCK_EX); stop("1"); fcntl.lockf(1, fcntl.LOCK_UN)
 		fcntl.flock(1, fcntl.LOCK_EX); stop("2"); stop("3"); fcntl.flock(1, fcntl.LOCK_UN); stop("4")' >log 2>&1 &
-		after_clean_up() { while move n2 2>&1 | grep -q 'still being cleaned up'; do sleep 0.02; done; mosixctl ps | grep -qw n2; }
-		at 1 refusal 'holds a lock on its output file'; at 2 after_clean_up; at 3 is_free; at 4 is_free; wait $!
+		at 1 refusal 'holds a lock on its output file'; at 2 move n2; at 3 is_free; at 4 is_free; wait $!
 	SH
 }
 try "a job leaves only with a lock that stays on the file" locks

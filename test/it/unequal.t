@@ -138,12 +138,8 @@ try "further moves lose no more time, and the clocks never run backwards" errors
 
 # ---------------------------------------------------------------- registers
 
-is_answered() { # COMMAND...: a request right after a failed move may come too soon
-	(fails "$@") >"$test_tmp/said" 2>&1
-	! grep -q 'still being cleaned up\|being moved already' "$test_tmp/said"
-}
 refused() { # PATTERN COMMAND...
-	wait_for 20 is_answered "${@:2}"
+	fails "${@:2}" >"$test_tmp/said" 2>&1
 	assert_match "$(<"$test_tmp/said")" "$1"
 }
 
