@@ -253,7 +253,7 @@ foreach name, sources : {
                               'preload/dump/guarded_memory.c', 'preload/dump/skip_conntrack.c',
                               'preload/dump/hide_carried.c', 'preload/dump/read_limits.c',
                               'preload/dump/hide_relayed.c', 'preload/dump/interference.c',
-                              'preload/dump/hide_lent.c'],
+                              'preload/dump/hide_lent.c', 'preload/dump/hide_log.c'],
   'mosix-criu': paths + ['preload/restore/controlling_tty.c', 'preload/restore/freeze_guard.c',
                          'preload/restore/file_watches.c', 'preload/restore/stop_signal.c',
                          'preload/restore/symlink_mounts.c', 'preload/restore/clock_offsets.c',

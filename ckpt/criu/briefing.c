@@ -103,6 +103,12 @@ void briefing_add_lent(struct briefing *b, const struct lent_file *file)
 		b->file->lent[b->file->lent_count++] = *file;
 }
 
+void briefing_add_log(struct briefing *b, uint32_t inode)
+{
+	if (b->file->log_count < BRIEFING_LOGS_MAX)
+		b->file->logs[b->file->log_count++] = inode;
+}
+
 void briefing_add_alias(struct briefing *b, struct mount_alias alias)
 {
 	struct briefing_file *f = b->file;
@@ -159,6 +165,7 @@ int briefing_on_notify(struct briefing *b, struct err *e)
 	if (atomic_load(&f->ready))
 		return briefing_check(b, BRIEFING_ACTS_AS_USER | traces, e);
 	merge_held(f);
+	qsort(f->logs, f->log_count, sizeof(*f->logs), log_compare);
 	atomic_store(&f->ready, true);
 	return briefing_check(b, BRIEFING_LOADED, e);
 }

@@ -35,6 +35,8 @@ void briefing_set_carried(struct briefing *b, const struct carried_file *files, 
 /* Names a file that a dump takes for a pipe, and a restore leaves as it is; at most LENT_MAX. */
 void briefing_add_lent(struct briefing *b, const struct lent_file *file);
 void briefing_add_alias(struct briefing *b, struct mount_alias alias);
+/* Names a socket that a dump takes for an unconnected one. */
+void briefing_add_log(struct briefing *b, uint32_t inode);
 /* Names the job's process that is root's, like process 1 (job/init/start.c). */
 void briefing_set_placeholder(struct briefing *b, uint32_t pid);
 void briefing_limit_processes(struct briefing *b, uint64_t max_processes);

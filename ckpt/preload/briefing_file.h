@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <stdatomic.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/types.h>
 
 #include "ckpt/process/carried_file.h"
@@ -26,6 +27,7 @@
 /* The file is sparse, so these limits cost no memory. */
 #define BRIEFING_GROUPS_MAX 65536
 #define BRIEFING_HELD_MAX (1u << 20)
+#define BRIEFING_LOGS_MAX (1u << 20)
 #define BRIEFING_ALIASES_MAX 128
 
 enum briefing_report {
@@ -83,7 +85,14 @@ struct briefing_file {
 	struct lent_file lent[LENT_MAX];
 	uint32_t alias_count;
 	struct mount_alias aliases[BRIEFING_ALIASES_MAX];
+	uint32_t log_count;
+	uint32_t logs[BRIEFING_LOGS_MAX]; /* inodes of sockets, sorted by log_compare() */
 };
+
+static inline int log_compare(const void *first, const void *second)
+{
+	return memcmp(first, second, sizeof(uint32_t));
+}
 
 static inline int held_compare(const void *first, const void *second)
 {

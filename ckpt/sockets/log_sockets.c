@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 #include <linux/openat2.h>
@@ -19,12 +20,12 @@
 #include "common/config/settings.h"
 #include "common/fd.h"
 #include "common/rights/file_user.h"
-#include "common/system/child.h"
 #include "common/system/proc.h"
 
-#define LIST_FILE CONF_JOB_DIR "/copy/log-sockets" /* for the guest */
-#define RECONNECT_MS 10000
-#define LIST_BYTES_MAX (64u << 20)
+struct search {
+	struct briefing *briefing;
+	struct packer *list;
+};
 
 bool log_socket_is(int fd)
 {
@@ -51,29 +52,25 @@ static int compare_entries(const void *a, const void *b)
 	return memcmp(a, b, sizeof(uint64_t));
 }
 
-static int list_socket(void *list, pid_t pid, int number, int fd)
+static int hide_socket(void *search, pid_t pid, int number, int fd)
 {
-	if (log_socket_is(fd))
-		pack_u64(list, entry_of(pid, number));
-	return ((struct packer *)list)->failed ? -ENOMEM : 0;
+	const struct search *s = search;
+	struct stat st;
+
+	if (!log_socket_is(fd) || fstat(fd, &st) < 0)
+		return 0;
+	briefing_add_log(s->briefing, (uint32_t)st.st_ino);
+	pack_u64(s->list, entry_of(pid, number));
+	return s->list->failed ? -ENOMEM : 0;
 }
 
-static int disconnect_socket(void *unused, pid_t pid, int number, int fd)
+int log_sockets_hide(const char *cgroup, struct briefing *b, struct packer *ret)
 {
-	static const struct sockaddr nobody = {.sa_family = AF_UNSPEC};
+	const int r = snapshot_each_socket(cgroup, hide_socket, &(struct search){b, ret});
 
-	return log_socket_is(fd) && connect(fd, &nobody, sizeof(nobody)) < 0 ? -errno : 0;
-}
-
-int log_sockets_disconnect(const char *cgroup, struct packer *ret)
-{
-	int r = snapshot_each_socket(cgroup, list_socket, ret);
-
-	if (r < 0 || !ret->len)
-		return r;
-	qsort(ret->data, ret->len / sizeof(uint64_t), sizeof(uint64_t), compare_entries);
-	r = file_replace_at(AT_FDCWD, LIST_FILE, ret->data, ret->len, 0600);
-	return r < 0 ? r : snapshot_each_socket(cgroup, disconnect_socket, nullptr);
+	if (r == 0 && ret->len)
+		qsort(ret->data, ret->len / sizeof(uint64_t), sizeof(uint64_t), compare_entries);
+	return r;
 }
 
 static int connect_socket(void *arg, pid_t pid, int number, int fd)
@@ -101,25 +98,4 @@ void log_sockets_connect(const char *cgroup, const uint8_t *list, size_t len)
 	if (len)
 		(void)snapshot_each_socket(cgroup, connect_socket,
 					   &(struct unpacker){.data = list, .len = len});
-}
-
-static int connect_listed(void *cgroup)
-{
-	_cleanup_free_ char *list = nullptr;
-	size_t len;
-	const int r = file_read_at(AT_FDCWD, LIST_FILE, LIST_BYTES_MAX, &list, &len);
-
-	if (r >= 0)
-		log_sockets_connect(cgroup, (const uint8_t *)list, len);
-	return r < 0 ? r : 0;
-}
-
-int log_sockets_reconnect(char *cgroup)
-{
-	const int r = path_exists(LIST_FILE)
-			      ? child_call("mosix-tidy", connect_listed, cgroup, RECONNECT_MS)
-			      : 0;
-
-	(void)unlink(LIST_FILE);
-	return r;
 }

@@ -582,7 +582,7 @@ static int start_dump(struct source *s)
 	if (s->has_sockets) {
 		named_sockets_move_back(s->cmd->init, s->cmd->cgroup);
 		name_service_disconnect(s->cmd->cgroup);
-		r = log_sockets_disconnect(s->cmd->cgroup, &s->log_sockets);
+		r = log_sockets_hide(s->cmd->cgroup, s->w->briefing, &s->log_sockets);
 	}
 	if (r < 0)
 		return err_sys(&s->err, r, "Cannot save the job's connection to the system log");

@@ -40,7 +40,7 @@ struct source {
 		pid_t pid, inner;
 	} *voted; /* the processes at the vote of a move; @process_count of them */
 	struct lock_offers lock_offers;
-	struct packer log_sockets;    /* those that it has disconnected */
+	struct packer log_sockets;    /* those that criu sees as unconnected */
 	Worker__FileNumbers *numbers; /* set before criu starts */
 	int images_fd;
 	uint64_t images_budget; /* bytes that the images may take at a time */

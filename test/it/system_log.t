@@ -88,7 +88,6 @@ worker_dies() {
 		log = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM); log.connect("/dev/log")
 		os.system(": >ready; await go"); log.send(b"after")' & job=$!
 		await ready; mosixctl migrate -q $job n2 2>said || echo stays
-		mosixctl explain $job >/dev/null # n2 may have reported the failure before the guest has cleaned up
 		: >go; wait $job
 	SH
 	lab sh n1 rm -r /run/mosix-fail

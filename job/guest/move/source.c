@@ -15,7 +15,6 @@
 #include "ckpt/engine/write_watch.h"
 #include "ckpt/locks/lock_outcome.h"
 #include "ckpt/process/pending_signals.h"
-#include "ckpt/sockets/log_sockets.h"
 #include "ckpt/state/lost_restrictions.h"
 #include "ckpt/state/own_terminals.h"
 #include "common/cleanup.h"
@@ -988,9 +987,6 @@ static bool is_still_frozen(const struct guest *g)
 /* A dump changes the original too. */
 static void undo_dump(struct guest *g)
 {
-	if (log_sockets_reconnect(g->copy.cgroup) < 0)
-		daemon_tell_user(g->daemon,
-				 "a process may have lost its connection to the system log");
 	if (!own_terminals_put_back(&source.terminals))
 		daemon_tell_user(g->daemon,
 				 "criu was interrupted, so a terminal that the job has made may "
