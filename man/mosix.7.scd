@@ -62,10 +62,8 @@ Each job runs in its own container.
 
 - "/" is the root directory of home, with all its mounts and automounts. The files have home's device and
   inode numbers on every node. For that, MOSIX maps a little code into each process that runs away.
-- _/proc_ shows only the processes of the job. The program and its parent have IDs of home (PROCESSES in
-  *mosix-run*(1)). The IDs of the other processes mean something only to jobs.
-- *kill*(2) reaches the user's processes at home and in other jobs. A detached job reaches only
-  those in jobs, and gets EPERM for the others.
+- _/proc_ shows the processes of the job and of home, and home shows those of the job (PROCESSES in *mosix-run*(1)).
+  *kill*(2) reaches the user's processes at home and in other jobs.
 - A job comes home to use a device that its user can open there, and stays while it has that open. A job of the queue
   has only null, zero, full, random, urandom, tty, fuse and its terminals, unless it has *-h*, *--gpus* or *--resident*.
 - The system log (_/dev/log_) is that of home. Its lines have the job's user, but the PID of a helper, and
@@ -73,8 +71,8 @@ Each job runs in its own container.
   twice.
 - _/dev/shm_ and System V IPC are those of home. A job comes home to use System V IPC; if it cannot, the call fails with
   ENOSYS. Some jobs have their own; see *--own-shm* and *--own-ipc* in *mosix-run*(1).
-- _/run_ is the job's own, so the job cannot reach the daemons whose sockets lie there. _/run/lock_ and
-  _/run/user/UID_ are those of home.
+- _/run_ has home's _lock_ and _user/UID_. It also has the sockets, with their folders, that the user can reach in home's
+  _/run_ at the job's start, except those of systemd and name services. A job with *--resident* has none of these sockets.
 - The host name, users and groups are those of home.
 - _/sys_ and the network are those of the job's node. With *mosix-run --net*, the job has its own network.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.

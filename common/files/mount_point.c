@@ -74,3 +74,15 @@ bool mount_point_is_valid(const char *point)
 {
 	return !path_is_of_node(point) && is_normalised_path(point);
 }
+
+bool mount_point_is_for_server(const char *point)
+{
+	static const char *const own[] = {"gpu",   "lock",       "NetworkManager", "nscd",
+					  "samba", "resolvconf", "scratch",        "systemd",
+					  "user",  nullptr};
+	const char *name = basename(point);
+
+	return is_normalised_path(point) && path_is_within(point, "/run") &&
+	       name == point + strlen("/run/") && !word_list_has(own, name) &&
+	       strncmp(name, "mosix", strlen("mosix")) != 0;
+}

@@ -20,6 +20,13 @@ bool mount_type_is_nfs(const char *type);
 bool mount_point_is_valid(const char *point);
 
 /*
+ * True if @point is a name in /run that a job may get from its home for the sake of a server. The
+ * others are MOSIX's, or hold the name services that a guest stands in for.
+ */
+bool mount_point_is_for_server(const char *point);
+constexpr unsigned int RUN_SERVERS_MAX = 64;
+
+/*
  * Decodes a path from mountinfo in place. The kernel escapes space, tab, newline and backslash
  * there as three octal digits.
  */

@@ -222,10 +222,10 @@ static int set_access(struct engine_mount *m, bool read_only, struct err *e)
 	return 0;
 }
 
-/* Gives the job an empty, read-only directory in place of home's @point. It is made at @source. */
+/* Gives the job an empty, read-only @source in place of home's @point; by default a directory. */
 static int bind_empty(struct container *c, const char *source, const char *point, struct err *e)
 {
-	int r = mkdir_p(source, 0755);
+	int r = path_exists(source) ? 0 : mkdir_p(source, 0755);
 
 	if (r < 0)
 		return err_sys(e, r, "cannot create %s for the job", point);
@@ -488,20 +488,20 @@ static int share_dev(struct container *c, struct err *e)
 }
 
 /*
- * Gives the job its home's directory @point, which lies in /run or /dev. If that is missing, as
- * after a logout, the job gets an empty one that is read-only: a restore needs all of the job's
- * mounts.
+ * Gives the job its home's @point, which lies in /run. If that is missing, as after a logout, the
+ * job gets an empty one that is read-only: a restore needs all of the job's mounts.
  */
-static int share_directory(struct container *c, const char *tree, const char *point, struct err *e)
+static int share_in_run(struct container *c, const char *tree, const char *point, bool is_dir,
+			struct err *e)
 {
 	_cleanup_free_ char *own = NULL, *source = NULL;
 	int r;
 
 	/* With the last slash, only a directory is found. */
 	if (asprintf(&own, "%s/ext%s", c->dir, point) < 0 ||
-	    asprintf(&source, "%s%s/", tree[1] ? tree : "", point) < 0)
+	    asprintf(&source, "%s%s%s", tree[1] ? tree : "", point, is_dir ? "/" : "") < 0)
 		return -ENOMEM;
-	r = mkdir_p(own, 0755);
+	r = make_target(own, is_dir);
 	if (r < 0)
 		return err_sys(e, r, "cannot create %s for the job", point);
 	r = build_bind(c, "home", source, point, true, e);
@@ -512,11 +512,18 @@ static int share_directory(struct container *c, const char *tree, const char *po
 
 static int share_run(struct container *c, const struct container_trees *t, struct err *e)
 {
-	const int r = share_directory(c, t->tree, "/run/lock", e);
+	int r = share_in_run(c, t->tree, "/run/lock", true, e);
 	char point[32];
 
+	for (size_t i = 0; r >= 0 && i < t->server_count; i++) {
+		const Mosix__RunServer *s = t->servers[i];
+
+		r = i < RUN_SERVERS_MAX && mount_point_is_for_server(s->point)
+			    ? share_in_run(c, t->tree, s->point, !s->is_socket, e)
+			    : err_set(e, -EINVAL, "bad list of servers in /run");
+	}
 	snprintf(point, sizeof(point), "/run/user/%u", t->user.uid);
-	return r < 0 ? r : share_directory(c, t->tree, point, e);
+	return r < 0 ? r : share_in_run(c, t->tree, point, true, e);
 }
 
 static int share_shm(struct container *c, const struct container_trees *t, struct err *e)

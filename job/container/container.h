@@ -32,6 +32,7 @@
 #include "job/init/init.h"
 
 struct Mosix__MountRule;
+struct Mosix__RunServer;
 struct Mosix__Scheduling;
 struct ready_init;
 
@@ -128,6 +129,8 @@ struct container_trees {
 	const char *scratch;   /* the node's folder for --scratch; or NULL */
 	bool shares_dev;       /* it gets this node's /dev, unless it has GPUs */
 	bool shares_run;       /* it gets home's /run/lock and the /run/user directory of @user */
+	struct Mosix__RunServer *const *servers; /* and then also these */
+	size_t server_count;
 	struct file_user user;
 	bool shares_shm; /* it gets home's /dev/shm, and has its own at OWN_SHM_IN_FAMILY */
 };

@@ -158,6 +158,8 @@ Mosix__JobSpec job_spec_for_mounts(const Mosix__JobSpec *spec)
 	s.sealed_trees = spec->sealed_trees;
 	s.uid = spec->uid;
 	s.shares_run = spec->shares_run;
+	s.n_run_servers = spec->n_run_servers;
+	s.run_servers = spec->run_servers;
 	s.automatic = job_spec_shares_memory(spec);
 	s.has_home_only = s.home_only = job_spec_never_moves(spec);
 	s.has_home_dev = s.home_dev = spec->home_dev;

@@ -51,6 +51,8 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.rule_count = spec->n_mount_rules,
 		.shares_run =
 			spec->shares_run || (job_spec_never_moves(spec) && job_copy_is_at_home(c)),
+		.servers = spec->run_servers,
+		.server_count = spec->n_run_servers,
 		.user = job_spec_user(spec),
 		.sealed = spec->uid ? spec->sealed_trees : 0,
 		.shares_shm = job_spec_shares_shm(spec),

@@ -445,12 +445,6 @@ void mfs_put_listed(struct packer *o, const struct mfs_listed *l);
 /* Returns 1 for an entry, 0 at the end, or -EPROTO. */
 int mfs_get_listed(struct unpacker *in, struct mfs_listed *ret);
 
-/* /run and /dev look empty, but jobs need three of their directories, and reach those by name. */
-static inline bool mfs_may_be_in_empty(const char *name)
-{
-	return !strcmp(name, "shm") || !strcmp(name, "lock") || !strcmp(name, "user");
-}
-
 static inline bool mfs_fh_equal(const struct mfs_fh *a, const struct mfs_fh *b)
 {
 	return memcmp(a, b, sizeof(*a)) == 0;

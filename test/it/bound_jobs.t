@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks what jobs share with their home in /run, above all those that are bound to it (mosix-run -h).
-# everyday: /run/lock, /run/user/UID and System V IPC; checkpoints of bound jobs, old ones too
+# everyday: /run/lock, /run/user/UID, servers in /run, and System V IPC; checkpoints of bound jobs, old ones too
 # shellcheck disable=SC2016
 . "${0%/*}/lib.sh"
 . "${0%/*}/jobs.sh"
@@ -48,6 +48,38 @@ logout() {
 	job_wait logout 20
 	lab sh n1 install -d -m 700 -o alice "$runtime"
 }
+servers() {
+	local socket sockets='/run/test-db/.s.5432 /run/test-engine.sock' where
+	on_exit 'lab sh n1 sh -c "systemctl stop test-server-*; rm -rf /run/test-{db,engine.sock,private}"'
+	lab sh n1 mkdir -p /run/test-db /run/test-private
+	for socket in $sockets /run/test-private/socket; do
+		lab sh n1 systemd-run -q --collect -u "test-server-${socket##*/}" \
+			socat "UNIX-LISTEN:$socket,fork,mode=$([[ $socket = *private* ]] && echo 600 || echo 666)" 'EXEC:echo served'
+		wait_for 10 lab sh n1 test -S "$socket"
+	done
+	for socket in $sockets; do
+		for where in '-n n1' '-n n2'; do
+			# shellcheck disable=SC2086
+			assert_eq "$(lab sh -u alice n1 mosix-run $where socat -u "UNIX-CONNECT:/var$socket" -)" served
+		done
+	done
+	away test ! -e /run/test-private
+	job_dir servers
+	job_start servers -- "sh -c 'until [ -e stop ]; do for s in $sockets; do socat -u UNIX-CONNECT:\$s - 2>/dev/null || echo gone; done; sleep 0.05; done'"
+	for where in n2 n1; do
+		job_goes_on servers
+		job_move servers $where
+	done
+	fails lab sh n1 grep -q gone "$job_base/work/servers/out"
+	lab sh n1 sh -c 'systemctl stop test-server-*; rm -rf /run/test-db /run/test-engine.sock'
+	for where in n2 n1; do
+		job_move servers $where
+		job_goes_on servers
+	done
+	lab sh -u alice n1 touch "$job_base/work/servers/stop"
+	job_wait servers 20
+}
+try "it reaches the servers in home's /run from every node, and moves on when they are gone" servers
 try "a job moves with a lock in /run/lock, also after its user has logged out" logout
 
 saved_and_restored() { # COMMAND: root runs it before the restore

@@ -279,6 +279,8 @@ static int take_head(struct job *j, Mosix__CheckpointHead *head)
 	SWAP(s->n_same_trees, saved->n_same_trees);
 	SWAP(s->mfs_mounts, saved->mfs_mounts);
 	SWAP(s->n_mfs_mounts, saved->n_mfs_mounts);
+	SWAP(s->run_servers, saved->run_servers);
+	SWAP(s->n_run_servers, saved->n_run_servers);
 	s->has_shares_run = s->shares_run = saved->shares_run;
 	s->has_home_ipc = s->home_ipc = saved->home_ipc;
 	s->has_renumber_files = s->renumber_files = s->renumber_files || saved->renumber_files;

@@ -36,6 +36,7 @@
 #include "daemon/home/start/arguments.h"
 #include "daemon/home/start/caller_limits.h"
 #include "daemon/home/start/home_devices.h"
+#include "daemon/home/start/run_servers.h"
 #include "daemon/home/user_names.h"
 #include "daemon/mfs/sealed_trees.h"
 #include "job/container/descriptor_spec.h"
@@ -256,9 +257,10 @@ static int offer_nfs_mounts(struct mosixd *d, Mosix__JobSpec *s, const struct mo
 	return r;
 }
 
-static bool add_mount_rule(Mosix__JobSpec *s, const char *point)
+/* Gives @point the flags of the mount at @holder. */
+static bool add_mount_rule(Mosix__JobSpec *s, const char *point, const char *holder)
 {
-	const struct mountinfo *m = mounts_home_at(point);
+	const struct mountinfo *m = mounts_home_at(holder);
 	Mosix__MountRule rule = MOSIX__MOUNT_RULE__INIT;
 
 	rule.point = (char *)point;
@@ -277,9 +279,11 @@ static int set_mount_rules(Mosix__JobSpec *s, const struct mounts *home)
 		msg_free(s->mount_rules[--s->n_mount_rules]);
 	snprintf(own_run, sizeof(own_run), "/run/user/%u", s->uid);
 	for (size_t i = 0; i < ARRAY_SIZE(shared); i++)
-		is_complete &= add_mount_rule(s, shared[i]);
+		is_complete &= add_mount_rule(s, shared[i], shared[i]);
+	for (size_t i = 0; i < s->n_run_servers; i++)
+		is_complete &= add_mount_rule(s, s->run_servers[i]->point, "/run");
 	for (size_t i = 0; i < home->count; i++)
-		is_complete &= add_mount_rule(s, home->points[i]);
+		is_complete &= add_mount_rule(s, home->points[i], home->points[i]);
 	return is_complete ? 0 : -ENOMEM;
 }
 
@@ -408,11 +412,13 @@ int job_spec_complete(struct mosixd *d, Mosix__JobSpec *s, struct err *e)
 
 	s->has_shares_run = s->shares_run = true;
 	if (r == 0)
+		r = home_devices_describe(s);
+	if (r == 0)
+		r = run_servers_describe(s);
+	if (r == 0)
 		r = set_mounts(d, s);
 	if (r == 0)
 		r = set_hosts(d, s);
-	if (r == 0)
-		r = home_devices_describe(s);
 	if (r < 0)
 		return err_sys(e, r, "Cannot describe the job");
 	user_names_describe(s);

@@ -220,8 +220,7 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	}
 	if (lookup_dots(req, dir, name) || name_cache_answer(req, dir, name))
 		return;
-	if ((dir->fh.kind == MFS_FH_EMPTY && !dir->fh.type && !mfs_may_be_in_empty(name)) ||
-	    known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid)) {
+	if (known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid)) {
 		fuse_reply_err(req, ENOENT);
 		return;
 	}

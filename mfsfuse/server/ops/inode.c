@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -14,6 +15,7 @@
 
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/base/server.h"
@@ -44,14 +46,18 @@ static int mark_if_barred(const struct request *rq, int fd, struct mfs_attr *a)
 	return r;
 }
 
+/* /run and /dev look empty, but jobs need some of their entries, and reach those by name. */
 static int look_up_in_hidden(struct request *rq, const char *name, struct reply *rp)
 {
 	const bool is_shm = strcmp(name, "shm") == 0;
 	_cleanup_fd_ int top = -1, fd = -1;
+	char point[sizeof("/run/") + MFS_NAME_MAX];
 	struct mfs_attr a;
 	int r;
 
-	if (!mfs_may_be_in_empty(name))
+	snprintf(point, sizeof(point), "/run/%s", name);
+	if (!is_shm && strcmp(name, "lock") != 0 && strcmp(name, "user") != 0 &&
+	    !mount_point_is_for_server(point))
 		return -ENOENT;
 	credentials_raise();
 	top = openat(server.root, is_shm ? "dev" : "run",
@@ -63,10 +69,12 @@ static int look_up_in_hidden(struct request *rq, const char *name, struct reply 
 	r = request_become(rq);
 	if (r < 0)
 		return r;
-	fd = openat(top, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+	fd = openat(top, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0 && errno != ENOENT)
 		rp->h.b = 0; /* the error may pass */
 	r = fd < 0 ? -ENOENT : inode_describe(rq->s, top, fd, false, &a);
+	if (r == 0)
+		r = S_ISDIR(a.mode) || S_ISSOCK(a.mode) ? mark_if_barred(rq, fd, &a) : -ENOENT;
 	if (r == 0)
 		mfs_put_attr(&rp->out, &a);
 	return r;
