@@ -7,7 +7,7 @@ if dep_systemd_dev.found()
     pkgconfig_define: ['prefix', get_option('prefix')])
 endif
 
-foreach unit : ['mosixd.service', 'mosix-jobs.service']
+foreach unit : ['mosixd.service', 'mosix-jobs.service', 'mosix-shutdown.service']
   configure_file(
     input: unit + '.in',
     output: unit,

@@ -56,6 +56,7 @@
 #include "daemon/queue/queue.h"
 #include "daemon/reload_command.h"
 #include "daemon/sample/sample.h"
+#include "daemon/shutdown.h"
 #include "daemon/tunnels/forwarded_ports.h"
 #include "daemon/tunnels/tunnel.h"
 
@@ -180,6 +181,8 @@ int mosixd_new(struct mosixd *d, struct err *e)
 		r = control_socket_new(d, e);
 	if (r == 0)
 		r = reload_new(d, e);
+	if (r == 0)
+		r = shutdown_listen(d, e);
 	if (r == 0)
 		metrics_listen(d);
 	return r;

@@ -2,7 +2,7 @@
 /*
  * main() of mosixd, the node daemon: parses the options, refuses to start twice or on a kernel that
  * is too old, and runs the event loop. SIGHUP reloads the configuration, and SIGPWR makes the node
- * leave the cluster. With --reload it only calls the running daemon (reload_command.h). lifecycle.c
+ * leave the cluster. With --reload or --shut-down it only calls the running daemon. lifecycle.c
  * sets up the daemon's parts.
  */
 #include <argp.h>
@@ -27,18 +27,21 @@
 #include "daemon/lifecycle.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/reload_command.h"
+#include "daemon/shutdown.h"
 
 const char *argp_program_version = "mosixd " MOSIX_VERSION;
 
 struct arguments {
 	const char *config_path;
-	bool reload;
+	int (*command)(struct err *e); /* for the running daemon, or NULL */
 };
 
 static const struct argp_option options[] = {
 	{"config", 'c', "FILE", 0, "Read FILE instead of " CONF_FILE, 0},
 	{"reload", 'r', NULL, 0,
 	 "Have the running mosixd read its configuration again, and fail if it refuses", 0},
+	{"shut-down", 's', NULL, 0,
+	 "Have it move, save or end all jobs, because the machine goes down", 0},
 	{0},
 };
 
@@ -51,7 +54,10 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		a->config_path = arg;
 		return 0;
 	case 'r':
-		a->reload = true;
+		a->command = reload_request;
+		return 0;
+	case 's':
+		a->command = shutdown_request;
 		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;
@@ -154,11 +160,11 @@ static int run_daemon(struct mosixd *d)
 	return restart ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
-static int run_reload_command(void)
+static int run_command(int (*command)(struct err *e))
 {
 	struct err e;
 
-	if (reload_request(&e) >= 0)
+	if (command(&e) >= 0)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "mosixd: %s\n", e.text);
 	return EXIT_FAILURE;
@@ -170,8 +176,8 @@ int main(int argc, char **argv)
 	static struct mosixd d;
 
 	argp_parse(&argp, argc, argv, 0, NULL, &a);
-	if (a.reload)
-		return run_reload_command();
+	if (a.command)
+		return run_command(a.command);
 	/* Jobs must reach the folders that our helpers make, and criu compares their modes. */
 	umask(022);
 	/* While the journal hangs, we and our helpers drop lines instead of waiting. */

@@ -188,7 +188,8 @@ static bool is_spoilt(const struct loading *l, const Kept__File *held, const Kep
 static int choose_source(struct loading *l, Kept__File *held)
 {
 	Kept__File *kept = kept_list_find(l->restore.list, held->path);
-	const bool is_kept = kept && (kept->action == KEPT_USE || kept->action == KEPT_COPY);
+	const bool is_kept = kept && (kept->action == KEPT_USE || kept->action == KEPT_COPY ||
+				      kept->action == KEPT_PUT_BACK);
 
 	if (held->remark && !is_kept)
 		return err_set(&l->store->err, -ESTALE, "%s", held->remark);
@@ -277,8 +278,9 @@ static void end_soon(int sig)
 	alarm(UNDO_SECONDS);
 }
 
-static int change_files(struct loading *l)
+static int change_files(void *arg)
 {
+	struct loading *l = arg;
 	_cleanup_(put_back_freep) struct put_back *p = put_back_new(&l->restore, read_piece);
 	int r;
 
@@ -325,7 +327,8 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 		.overwrites = s->request->spec->overwrite,
 		.original_runs = s->request->original_runs,
 		.keeps_output = s->request->spec->same_output,
-		.only_copies = s->request->parking != NULL,
+		.was_parked = s->request->parking != NULL,
+		.has_booted = s->request->parking && s->request->parking->home_has_booted,
 		.pulse = pulse,
 		.arg = &l,
 	};
@@ -338,5 +341,5 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 	for (size_t i = 0; r == 0 && i < list->n_files; i++)
 		if (list->files[i]->action == KEPT_COPY)
 			r = send_copy(&l, i);
-	return r < 0 ? r : change_files(&l);
+	return r < 0 ? r : store_as_user(s, change_files, &l);
 }

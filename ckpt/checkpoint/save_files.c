@@ -112,7 +112,7 @@ static uint64_t limit_bytes(const Mosix__CheckpointRequest *order)
 	const Mosix__JobSpec *spec = order->spec;
 	const uint64_t wanted = spec->has_keep_files ? spec->keep_files : KEEP_FILES_DEFAULT;
 
-	return MIN(wanted, order->parking ? KEEP_FILES_PARKED : KEEP_FILES_MAX);
+	return MIN(wanted, KEEP_FILES_MAX);
 }
 
 static int add_pieces(Kept__File *f)
@@ -160,7 +160,9 @@ static bool may_be_overwritten(const struct save_files *s, const Kept__File *f)
 static int choose_files(struct save_files *s, int root)
 {
 	const Kept__List *list = s->to.list;
-	uint64_t room = limit_bytes(s->to.store->request);
+	const bool parks = s->to.store->request->parking;
+	const uint64_t limit = limit_bytes(s->to.store->request);
+	uint64_t for_files = limit, for_programs = MIN(limit, KEEP_FILES_PARKED);
 
 	s->files = calloc(list->n_files + 1, sizeof(*s->files));
 	if (!s->files)
@@ -171,11 +173,13 @@ static int choose_files(struct save_files *s, int root)
 	qsort(s->files, s->count, sizeof(*s->files), compare_candidates);
 	for (struct candidate *c = s->files; c < s->files + s->count; c++) {
 		/* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): count starts at 0 */
+		uint64_t *room = parks && kept_is_program(c->file) ? &for_programs : &for_files;
+
 		if (c->file->uses & KEPT_FOREIGN) {
 			leave_out(s, c->file, "it is no file of the job's home");
 			continue;
 		}
-		if (c->file->size > room && !is_of_mosix(c->file) && !is_memory(s, c->file) &&
+		if (c->file->size > *room && !is_of_mosix(c->file) && !is_memory(s, c->file) &&
 		    !may_be_overwritten(s, c->file)) {
 			leave_out(s, c->file, "too large for --keep-files");
 			continue;
@@ -183,7 +187,7 @@ static int choose_files(struct save_files *s, int root)
 		if (add_pieces(c->file) < 0)
 			return -ENOMEM;
 		if (!is_of_mosix(c->file))
-			room -= MIN(room, c->file->size);
+			*room -= MIN(*room, c->file->size);
 		c->fd = clock_ms() < s->thaw_at_ms ? kept_open_file(root, c->file) : -ETIME;
 		if (c->fd < 0)
 			leave_out(s, c->file, c->fd == -ETIME ? TOO_SLOW : strerror(-c->fd));

@@ -91,6 +91,8 @@ static int as_user(struct search *s, int (*fn)(struct search *s))
 
 static int add_top(struct search *s, const char *path, bool is_temporary)
 {
+	if (s->job->dump->parks && !kept_is_volatile(path))
+		return 0;
 	for (size_t i = 0; i < s->count; i++) {
 		if (strcmp(s->list[i].path, path) == 0) {
 			s->list[i].is_temporary |= is_temporary;

@@ -18,6 +18,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/mount_point.h"
 #include "common/net/message.h"
 #include "common/word_list.h"
 
@@ -192,6 +193,12 @@ bool kept_is_program(const Kept__File *f)
 {
 	return !(f->uses & KEPT_WRITES) &&
 	       (f->uses & KEPT_RUNS || (f->uses & KEPT_MAPS && !f->uid));
+}
+
+bool kept_is_volatile(const char *path)
+{
+	return path_is_within(path, "/tmp") || path_is_within(path, "/dev/shm") ||
+	       path_is_within(path, "/run");
 }
 
 bool kept_is_own_semaphore(const Kept__File *f)

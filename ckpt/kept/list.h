@@ -74,6 +74,8 @@ void kept_list_tell(Kept__List *list, bool is_grave, const char *fmt, ...)
 bool kept_has_contents(const Kept__File *f);
 /* True for a program, a library, or a mapped file of the system. */
 bool kept_is_program(const Kept__File *f);
+/* True if @path lies in a tree that a reboot may empty. */
+bool kept_is_volatile(const char *path);
 /* True for a semaphore to which Python has given a random name. It is a part of the job's state. */
 bool kept_is_own_semaphore(const Kept__File *f);
 /* True if only a name in the job's memory suggests that the job has made it. */

@@ -321,6 +321,17 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(f, remark);
 }
 
+static enum kept_action action_after_boot(const struct kept_restore *restore, const Kept__File *f,
+					  struct err *remark)
+{
+	if (check_creation(restore, f, remark) == 0)
+		return KEPT_PUT_BACK;
+	if (can_use_copy(f))
+		return KEPT_COPY;
+	err_wrap(remark, 0, "%s is gone since its home's reboot, and cannot be put back", f->path);
+	return KEPT_REFUSE;
+}
+
 /* A recovery also sets aside a file that would otherwise cost the job. */
 static bool wants_roll_back(const struct kept_restore *restore, const Kept__File *f)
 {
@@ -445,8 +456,13 @@ static enum kept_action choose_action(const struct kept_restore *restore, Kept__
 		return KEPT_SKIP;
 	if (f->state == KEPT_SAME || f->state == KEPT_GROWN)
 		return KEPT_USE;
+	if (restore->was_parked && restore->has_booted && f->state == KEPT_GONE &&
+	    kept_is_volatile(f->path) && !(f->uses & (KEPT_OF_NODE | KEPT_INIT)))
+		return action_after_boot(restore, f, remark);
+	if (restore->was_parked && !kept_is_program(f))
+		return KEPT_SKIP;
 	/* The user must never get mosix-init as a named file; see ckpt/files/former_init.h. */
-	if (restore->only_copies || f->uses & (KEPT_OF_NODE | KEPT_INIT))
+	if (restore->was_parked || f->uses & (KEPT_OF_NODE | KEPT_INIT))
 		return can_use_copy(f) ? KEPT_COPY : KEPT_SKIP;
 	if (f->state == KEPT_GONE)
 		return action_for_gone(restore, f, remark);
@@ -457,7 +473,10 @@ static int plan_file(const struct kept_restore *restore, int root, Kept__File *f
 {
 	struct err remark = {0};
 	struct stat now = {0};
-	const int state = find_state(restore, root, f, &now);
+	/* The holder looks after the other files of a parked job. */
+	const int state = restore->was_parked && !restore->has_booted && !kept_is_program(f)
+				  ? KEPT_UNREACHABLE
+				  : find_state(restore, root, f, &now);
 
 	if (state < 0) {
 		f->state = KEPT_UNREACHABLE;

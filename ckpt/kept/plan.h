@@ -46,7 +46,8 @@ struct kept_restore {
 	bool overwrites; /* --overwrite */
 	bool original_runs;
 	bool keeps_output; /* the job gets its KEPT_OUTPUT again */
-	bool only_copies;  /* for a parked job: nothing on disk changes */
+	bool was_parked;   /* nothing on disk changes, */
+	bool has_booted;   /* except that the volatile files come back after a reboot of home */
 	/* Is called often during long work; may be NULL. A negative errno ends the work. */
 	int (*pulse)(void *arg);
 	void *arg;

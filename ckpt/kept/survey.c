@@ -134,17 +134,18 @@ static void share_writes(const Kept__List *list, Kept__File *f)
 	}
 }
 
-int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool only_programs,
-		struct err *e)
+int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool parks, struct err *e)
 {
 	size_t count = 0;
 	int result = 0;
 
 	for (size_t i = 0; i < list->n_files; i++) {
 		Kept__File *f = list->files[i];
+		const bool is_wanted =
+			!parks || kept_is_volatile(f->path) || path_is_within("/dev", f->path);
 		int r = -ENOENT;
 
-		if (result == 0 && (!only_programs || f->uses & KEPT_MAPS) &&
+		if (result == 0 && (is_wanted || f->uses & KEPT_MAPS) &&
 		    (!(f->uses & KEPT_OF_NODE) || kept_is_in_same_trees(spec, f)))
 			r = note_file(list, root, f, spec->uid);
 		if (r == -ENOMEM || r == -EIO)
@@ -154,7 +155,7 @@ int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool onl
 		if (is_in_any(spec->mfs_mounts, spec->n_mfs_mounts, f->path) ||
 		    (f->uses & KEPT_OF_NODE && !kept_is_program(f)))
 			f->uses |= KEPT_FOREIGN;
-		if (r == 0 && (!only_programs || kept_is_program(f)))
+		if (r == 0 && (is_wanted || kept_is_program(f)))
 			list->files[count++] = f;
 		else
 			msg_free(f);

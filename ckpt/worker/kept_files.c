@@ -73,7 +73,7 @@ int source_send_files(struct source *s)
 		return -ENOTSUP;
 	if (r == 0 && s->cmd->parks && renamed_check_list(s->images_fd, list, &job, &s->err) < 0)
 		return -ESTALE;
-	if (r == 0 && !s->cmd->parks)
+	if (r == 0)
 		r = scratch_files_add(&saved);
 	if (r == 0)
 		r = msg_pack(&list->base, &data, &len);

@@ -218,6 +218,13 @@ static void set_balance(struct mosixd *d, const struct requester *who, bool on)
 					 : "does not move jobs to balance its load");
 }
 
+void admin_go_down(struct mosixd *d)
+{
+	d->admin.goes_down = d->admin.drain = true;
+	balancer_clear_pauses(d);
+	apply_flags(d, &d->admin.drain);
+}
+
 bool admin_is_request(Mosix__RequestOp op)
 {
 	return (int)op >= MOSIX__REQUEST_OP__OP_DRAIN && (int)op <= MOSIX__REQUEST_OP__OP_BALANCE;
@@ -267,6 +274,8 @@ void admin_request(struct mosixd *d, const struct requester *who, const Mosix__R
 		evacuation_start(d, who, m);
 	else if (who->uid != 0)
 		request_fail_not_root(d, who);
+	else if (d->admin.goes_down)
+		request_fail(d, who, ESHUTDOWN, "%s shuts down", node_title(d, d->config.self));
 	else
 		node_request(d, who, m);
 }

@@ -16,6 +16,8 @@ struct requester;
 int admin_new(struct mosixd *d, struct err *e);
 void admin_free(struct mosixd *d);
 
+/* Drains the node for the rest of this daemon's life. */
+void admin_go_down(struct mosixd *d);
 /* Returns true if admin_request() handles @op: a command for a node, or bring. */
 bool admin_is_request(Mosix__RequestOp op);
 /* Carries out a command for this node and replies to @who. All but bring need root. */

@@ -43,6 +43,8 @@ void balancer_visit_short(struct mosixd *d, copy_visitor *visit, void *arg);
 /* Returns the runnable tasks outside the jobs and mosixd's processes, in 1/1000 and smoothed. */
 uint32_t balancer_owner_tasks(struct mosixd *d);
 
+/* True if a drain has no way to move the copy now. */
+bool balancer_cannot_move(struct copy *c);
 /*
  * Asks the home of @c to move it to node @to, because a waiting job needs its room. Returns 0,
  * -EBUSY while another automatic move leaves this node, -EPERM if the copy may not go there now, or

@@ -128,3 +128,10 @@ bool balancer_is_waiting(struct copy *c, char why[ERR_MAX])
 	}
 	return has_no_destination(c, why);
 }
+
+bool balancer_cannot_move(struct copy *c)
+{
+	char why[ERR_MAX];
+
+	return balancer_is_stuck(c, UINT32_MAX, why) || balancer_is_waiting(c, why);
+}

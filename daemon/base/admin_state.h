@@ -17,6 +17,7 @@ struct admin_state {
 	bool block;       /* jobs of other homes may not arrive */
 	bool stay;        /* balancing does not move the jobs of this home */
 	bool balance_off; /* this node moves no job for the sake of load */
+	bool goes_down;   /* see daemon/shutdown.h; neither this nor its drain is stored */
 };
 
 /* Reads the file. If it is unreadable, logs that and sets nothing, so that the node still works. */

@@ -31,7 +31,9 @@ static const char *save_obstacle(const struct copy *c)
 {
 	if (!c || !c->conn)
 		return "The job's guest process does not answer; try again";
-	return c->checkpoint_req || c->frozen_for_dead_home ? "The job is busy; try again" : NULL;
+	return c->checkpoint_req || c->frozen_for_dead_home || c->ends_with_node
+		       ? "The job is busy; try again"
+		       : NULL;
 }
 
 /* An eighth is left out, because other programs vary and the sizes of jobs are estimates. */

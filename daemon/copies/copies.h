@@ -62,6 +62,7 @@ struct copy {
 	bool inherited;            /* an earlier daemon started it */
 	bool killed;               /* the daemon has ordered it to die */
 	bool discarded;            /* on its way out; home needs no (further) GuestExited */
+	bool ends_with_node;       /* it was told to end, so its status is no result */
 	bool frozen_for_dead_home; /* see dead_home.c */
 	bool awaits_memory;        /* frozen for lack of it; see copy_memory.h */
 	uint32_t arriving_mib;     /* that its move is expected to bring; 0: unknown */
@@ -150,6 +151,8 @@ pid_t copy_find_process(const struct copy *c, pid_t inner);
 
 /* end.c */
 
+/* Kills the copy. Its home gets GuestExited once no process is left. */
+void copy_kill(struct copy *c);
 /* Lets the guest exit by itself, then forgets the copy without a report to its home. */
 void copy_leave(struct copy *c);
 

@@ -65,8 +65,6 @@ int copy_connect_guest(struct copy *c, int fd);
 int guest_socket_new(struct mosixd *d, struct err *e);
 
 /* end.c */
-/* Kills the copy. Its home gets GuestExited once no process is left. */
-void copy_kill(struct copy *c);
 /* Notes a SIGKILL for the job, which home repeats until it has worked. Enforces it at last. */
 void copy_on_sigkill(struct copy *c);
 /* Starts to clean up a copy whose guest has exited. */

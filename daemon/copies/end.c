@@ -61,6 +61,11 @@ void copy_report_exited(struct copy *c)
 
 void copy_ended(struct copy *c, Mosix__GuestExited *exited)
 {
+	if (c->ends_with_node && !exited->parking) {
+		free(exited->text);
+		exited->text = strdup("Its node has shut down");
+		exited->has_lost = exited->lost = true;
+	}
 	msg_free(c->exit_report);
 	c->exit_report = exited;
 	copy_set_state(c, MOSIX__GUEST_STATE__GUEST_ENDED);

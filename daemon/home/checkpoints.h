@@ -33,6 +33,7 @@ struct job_checkpoints {
 	char *problem;            /* why the last try failed, or NULL */
 	unsigned int failures;    /* of the series, in a row */
 	unsigned int delays;      /* orders in a row that have found the job busy */
+	unsigned int last_steps;  /* that job_save_before_stop() has taken */
 	struct save_request *requests; /* of users, oldest first */
 	struct save_notices notices;
 

@@ -42,6 +42,13 @@ bool copy_is_being_parked(const struct copy *c)
 		clock_ms() < p->at_ms + ANSWER_MS);
 }
 
+unsigned int copy_park_failures(const struct copy *c)
+{
+	const struct park_request *p = request_of(c);
+
+	return p ? p->failures : 0;
+}
+
 static bool is_pausing(const struct park_request *p)
 {
 	if (p->is_open)
@@ -94,15 +101,21 @@ static int send_request(struct copy *c, Mosix__ParkRequest *m)
 	return r;
 }
 
-int park_request(struct copy *c, uint64_t urgent_job)
+int park_request_because(struct copy *c, char *why)
 {
 	Mosix__ParkRequest m = MOSIX__PARK_REQUEST__INIT;
+
+	m.text = why;
+	return send_request(c, &m);
+}
+
+int park_request(struct copy *c, uint64_t urgent_job)
+{
 	char text[ERR_MAX];
 
 	snprintf(text, sizeof(text), "the more urgent job %s needs its room on %s",
 		 jobid_str(urgent_job).s, node_title(c->d, c->d->config.self));
-	m.text = text;
-	return send_request(c, &m);
+	return park_request_because(c, text);
 }
 
 int park_request_for_memory(struct copy *c, uint32_t resume_mib)

@@ -19,10 +19,12 @@ struct node;
  * copy_may_be_parked(), or another negative errno.
  */
 int park_request(struct copy *c, uint64_t urgent_job);
+int park_request_because(struct copy *c, char *why);
 /* Likewise, because memory is short. It resumes where @resume_mib are free. */
 int park_request_for_memory(struct copy *c, uint32_t resume_mib);
 bool copy_is_being_parked(const struct copy *c);
 bool copy_may_be_parked(const struct copy *c);
+unsigned int copy_park_failures(const struct copy *c);
 
 /* For subscriptions.c. */
 int park_request_on_refused(struct mosixd *d, uint32_t from, Mosix__ParkRequest *m);

@@ -11,6 +11,7 @@
 #include "daemon/copies/need.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
+#include "daemon/queue/time_limit.h"
 #include "daemon/sample/sample.h"
 
 static struct parked_job {
@@ -48,7 +49,7 @@ static void line_up(struct parked_job *p)
 		.job = j->id,
 		.need = parked_need(j),
 		.since_ms = asking_time_ms(q ? q->submitted_ms : j->start_time * 1000),
-		.resumes = true,
+		.resumes = !j->spec->time_limit || j->queued.ran_ms, /* a new slice has no claim */
 		.allowed = nodes};
 	uint64_t hash;
 
@@ -95,6 +96,7 @@ void parked_update(struct job *j)
 		p->job = j;
 		HASH_ADD_PTR(parked, job, p);
 	}
+	time_limit_on_parked(j);
 	if (!j->copy.node)
 		asking_decline(j->d, &p->grant);
 	if (job_wants_resume(j))

@@ -15,11 +15,40 @@
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/record.h"
+#include "daemon/home/saved/parking.h"
 #include "daemon/home/signals.h"
+#include "job/container/job_spec.h"
 
 #define EXIT_TIMED_OUT 124 /* as of timeout(1) */
 #define KILL_AFTER_MS TEST_NUMBER("queue/kill-after-ms", 10000)
 #define RECORD_MS 60000 /* the most that a reboot of home makes it forget */
+#define SAVE_MS 600000
+
+static bool has_slices(const struct job *j)
+{
+	return j->spec->checkpoint_every && job_spec_has_retries(j->spec);
+}
+
+static bool is_being_saved(struct job *j, uint64_t overtime_ms)
+{
+	return j->spec->checkpoint_every && overtime_ms < SAVE_MS &&
+	       job_save_before_stop(j, has_slices(j) ? "it has reached its time limit" : NULL);
+}
+
+void time_limit_on_parked(struct job *j)
+{
+	Mosix__QueueOptions *q = j->spec->queue;
+
+	if (!j->spec->time_limit || j->queued.ran_ms < j->spec->time_limit * UINT64_C(1000) ||
+	    j->queued.timed_out || !has_slices(j))
+		return;
+	j->queued.ran_ms = 0;
+	q->has_tries = true;
+	q->tries++;
+	q->submitted_ms = (uint64_t)clock_read_nsec(CLOCK_REALTIME) / 1000000;
+	j->d->counters.retries++;
+	(void)job_write_record(j);
+}
 
 static void count_time(struct job *j, int64_t now)
 {
@@ -32,6 +61,8 @@ static void count_time(struct job *j, int64_t now)
 		return;
 	j->queued.ran_ms += (uint64_t)(now - since);
 	if (!j->queued.timed_out && j->queued.ran_ms >= limit_ms) {
+		if (is_being_saved(j, j->queued.ran_ms - limit_ms))
+			return;
 		log_info("Job %s has reached its time limit", jobid_str(j->id).s);
 		j->queued.timed_out = true;
 		j->queued.ran_ms = limit_ms;

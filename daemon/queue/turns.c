@@ -37,6 +37,7 @@
 #define FAILED_STARTS_MAX TEST_NUMBER("queue/failed-starts", 12)
 #define FIRST_REST_SECONDS 0.25
 #define SHORTAGE_SECONDS 5.0
+#define LOSSES_MAX 5 /* the job itself may be killing its nodes */
 #define ENDS_PER_TURN 32
 #define ENDS_UNDER_WAY_MAX 256
 #define BOOT_USEC INT64_C(600000000)
@@ -480,6 +481,8 @@ int turns_check_home(struct mosixd *d, struct err *e)
 {
 	if (waiting_disk_error() < 0)
 		return err_sys(e, waiting_disk_error(), "mosixd cannot write " QUEUE_FILE);
+	if (d->admin.goes_down)
+		return err_set(e, -EAGAIN, "the job's home shuts down");
 	/* systemd removes this file once the users' directories are mounted. */
 	if (!has_users && clock_usec() - d->started_usec < BOOT_USEC &&
 	    access("/run/nologin", F_OK) == 0)
@@ -663,6 +666,14 @@ void turns_on_job_recorded(struct job *j)
 	}
 }
 
+static bool is_requeued_for_loss(const struct waiting_job *w, const struct job *j)
+{
+	const Mosix__QueueOptions *q = j->spec->queue;
+
+	return j->end.lost && w->record->may_requeue && !q->was_told_to_end &&
+	       q->tries < LOSSES_MAX;
+}
+
 void turns_on_job_ending(struct job *j)
 {
 	struct waiting_job *w = find_started(j);
@@ -674,7 +685,7 @@ void turns_on_job_ending(struct job *j)
 		j->end.returns = w->failed_starts < FAILED_STARTS_MAX;
 		asking_pause(j->d, w->grant.node, j->spec->uid);
 		set_problem(w, j->end.reason);
-	} else if (j->spec->queue->requeues) {
+	} else if (j->spec->queue->requeues || is_requeued_for_loss(w, j)) {
 		j->end.returns = true;
 		w->record->retries++;
 	} else if ((j->end.status || j->end.lost) && job_spec_has_retries(j->spec)) {

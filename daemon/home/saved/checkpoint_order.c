@@ -372,7 +372,8 @@ void checkpoint_tick(struct job *j)
 	/* Count from the job's start, so that a restart of mosixd delays no checkpoint. */
 	if (every && !c->due_usec)
 		c->due_usec = now + every - (now - j->born_usec) % every;
-	if (!every || now < MAX(c->due_usec, c->stops_until_usec) || j->queued.timed_out)
+	if (!every || now < MAX(c->due_usec, c->stops_until_usec) || j->queued.timed_out ||
+	    c->last_steps)
 		return;
 	r = check_can_save(j, &e);
 	if (r == -EBUSY || r == -EAGAIN || r == -EHOSTUNREACH)

@@ -487,7 +487,7 @@ void recovery_tick(struct job *j)
 {
 	uint32_t facts = 0;
 
-	if (!job_awaits_recovery(j))
+	if (!job_awaits_recovery(j) || j->d->admin.goes_down)
 		return;
 	/* Only a tick needs this fact, for which home looks at all jobs. */
 	if (j->spec->spread && !j->spec->parent &&

@@ -75,7 +75,7 @@ static uint32_t fatal_signal(const struct job *j)
 bool job_wants_resume(const struct job *j)
 {
 	return j->life.state == LIFE_PARKED && !job_is_frozen(j, LIFE_FROZEN_BY_USER) &&
-	       !fatal_signal(j);
+	       !fatal_signal(j) && !j->d->admin.goes_down;
 }
 
 uint64_t job_parked_memory(const struct job *j)
@@ -360,6 +360,7 @@ void parking_begin(struct job *j, const Mosix__GuestExited *m, Mosix__Parking *f
 		j->checkpoints.parking->who = j->checkpoints.who;
 		j->checkpoints.req = 0;
 	}
+	j->checkpoints.last_steps = 0;
 	if (facts->by_user)
 		life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, true);
 	j->usage.earlier_cpu_usec += m->cpu_usec;
@@ -379,6 +380,7 @@ int parking_send_start(const struct job *j, Mosix__GuestStart m)
 	struct parked_path path = parked_path(
 		(struct parked_image){j->id, j->checkpoints.parked->gen, j->copy.gen}, "");
 	Mosix__CheckpointRequest order = MOSIX__CHECKPOINT_REQUEST__INIT;
+	Mosix__Parking facts = *j->checkpoints.parked;
 	Mosix__JobSpec spec = *m.spec;
 
 	/* The order may have waited for a barrier, and home is taking the image back by now. */
@@ -389,7 +391,9 @@ int parking_send_start(const struct job *j, Mosix__GuestStart m)
 	spec.memory_hint = job_parked_memory(j);
 	m.spec = &spec;
 	order.path = path.s;
-	order.parking = j->checkpoints.parked;
+	facts.has_home_has_booted = true;
+	facts.home_has_booted = facts.home_journal != j->d->own_info->journal;
+	order.parking = &facts;
 	m.has_grant = p->grant != 0;
 	m.grant = p->grant;
 	return checkpoint_send_restore(j, &m, &order);

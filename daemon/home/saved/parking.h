@@ -38,6 +38,11 @@ bool job_resume(struct job *j, const struct node *n, uint64_t grant);
 /* Handles mosixctl migrate. */
 void job_resume_for_user(struct job *j, struct node *n, const struct requester *who);
 
+/*
+ * Saves a job that is about to be stopped. Parks it for the reason @why, unless that is NULL or
+ * fails; then it takes the last checkpoint of its series. Call it again until it returns false.
+ */
+bool job_save_before_stop(struct job *j, const char *why);
 /* Handles mosixctl park. */
 void job_park_for_user(struct job *j, const struct requester *who);
 

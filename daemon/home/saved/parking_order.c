@@ -16,6 +16,10 @@
 #include "daemon/home/user_settings.h"
 #include "job/container/job_spec.h"
 
+constexpr unsigned int PARK_TRIES = 2;
+
+static const struct requester nobody = {.by_daemon = true};
+
 bool job_is_parking(const struct job *j)
 {
 	return j->checkpoints.req && j->checkpoints.parks;
@@ -79,6 +83,8 @@ static void order_parking(struct job *j, const struct requester *who, const char
 		m.memory = memory_bytes;
 		m.by_user = !who->by_daemon;
 		m.criu_version = node_info(nodes_find(j->d, j->copy.node))->criu_version;
+		m.has_home_journal = true;
+		m.home_journal = j->d->own_info->journal;
 		r = checkpoint_order(j, who, parked_path(image, "").s, &m, &e);
 	}
 	if (r < 0)
@@ -87,15 +93,37 @@ static void order_parking(struct job *j, const struct requester *who, const char
 
 int parking_on_request(struct mosixd *d, uint32_t from, Mosix__ParkRequest *m)
 {
-	static const struct requester node = {.by_daemon = true};
 	struct job *j = jobs_find(d, m->job);
 
 	if (!j || j->copy.node != from || j->copy.gen != m->gen)
 		send_refusal(d, (struct handover_job){.job = m->job, .gen = m->gen, .node = from},
 			     "it has ended or left this node");
 	else if (!job_is_parking(j) || !j->checkpoints.who.by_daemon)
-		order_parking(j, &node, m->text ? m->text : "its node needs the room", m->memory);
+		order_parking(j, &nobody, m->text ? m->text : "its node needs the room", m->memory);
 	return 0;
+}
+
+bool job_save_before_stop(struct job *j, const char *why)
+{
+	struct job_checkpoints *c = &j->checkpoints;
+	const int r = checkpoint_check_job(j, NULL);
+	struct err e;
+
+	if (r < 0 && r != -EBUSY)
+		return false;
+	if (c->last_steps > PARK_TRIES)
+		return c->req;
+	if (r < 0 || j->move.arbiter)
+		return true;
+	if (why && c->last_steps < PARK_TRIES) {
+		c->last_steps++;
+		order_parking(j, &nobody, why, 0);
+		return true;
+	}
+	c->last_steps = PARK_TRIES + 1;
+	return j->spec->checkpoint_every && clock_usec() >= c->stops_until_usec &&
+	       !job_is_frozen(j, LIFE_FROZEN_BY_USER) &&
+	       checkpoint_order(j, &nobody, j->spec->checkpoint_file, NULL, &e) == 0;
 }
 
 void job_park_for_user(struct job *j, const struct requester *who)

@@ -1,0 +1,120 @@
+#!/bin/bash
+# Checks that jobs outlive an orderly shutdown of their node or home, and their time limits, without any command of their user.
+# everyday: guests move or are parked; own jobs go on with their temporary files; the rest is lost or requeued; slices of time
+# shellcheck disable=SC2016
+. "${0%/*}/lib.sh"
+. "${0%/*}/jobs.sh"
+. "${0%/*}/ledger.sh"
+lab_need 3
+unbalanced
+needs_moves
+
+declare -A jobs
+# Half of its numbers wait in temporary files: one that is closed, one that is open, and one in a folder of its own.
+begin() {
+	new_directory
+	jobs=()
+	lab push n1 - "$job_base/work/$name/sum" <<-'SH'
+		closed=$(mktemp) open=$(mktemp) folder=$(mktemp -d -p /dev/shm)
+		exec 3>>"$open"
+		add() { seq "$@" | tee -a "$closed" "$folder/rows" >&3; }
+		echo started; add 50
+		: >"ready-$1"; until [ -e go ]; do sleep 0.1; done
+		add 51 100
+		cat "$closed" "$open" "$folder/rows" | wc -l; rm -r "$closed" "$open" "$folder"
+	SH
+}
+start() { # NAME OPTION...
+	jobs[$1]=$(here mosix-run -d -J "$name-$1" -o "out-$1" "${@:2}" sh -e sum "$1")
+	wait_for 20 here test -e "ready-$1"
+}
+finish_all() {
+	local each
+	here touch go
+	for each in "${!jobs[@]}"; do
+		here timeout 100 mosixctl wait -q "${jobs[$each]}"
+		assert_eq "$(here grep -v '^mosix' "out-$each" | xargs)" 'started 300' "output of $each"
+	done
+}
+boot() {
+	lab start "$1"
+	wait_for 60 lab sh -u alice n1 mosix-run -n "$1" true
+}
+
+guests() {
+	begin
+	start free -n n2
+	start bound --on n2
+	lab stop n2
+	assert_eq "$(job_field "$name-free" state) $(job_field "$name-bound" state)" 'running parked'
+	boot n2
+	finish_all
+}
+try "a guest moves when its node shuts down, or else waits on disk until that is back" guests
+
+own_jobs() {
+	begin
+	start home -n n1
+	start bound -h
+	start away -n n2
+	start queued -q
+	start parked -n n1
+	wait_for 20 here mosixctl park "${jobs[parked]}"
+	lab stop n1
+	boot n1
+	here mosixctl continue "${jobs[parked]}"
+	finish_all
+}
+try "the detached jobs of a home go on after its reboot, with their temporary files" own_jobs
+
+too_large() {
+	begin
+	start small --keep-files 0 -n n1
+	lab stop n1
+	boot n1
+	wait_for 60 here sh -c "mosixctl explain ${jobs[small]} | xargs -0 | grep -q 'is gone since'"
+	assert_eq "$(job_field "$name-small" state)" parked
+	job=${jobs[small]} kill_job
+}
+try "one whose temporary files were not saved stays parked, and says why" too_large
+
+resident() {
+	local job id
+	new_directory
+	job=$(here mosix-run -d --resident -n n2 sh -c 'trap ": >told; exit 0" TERM; : >ready; while :; do sleep 0.1; done')
+	id=$(here /usr/lib/mosix/slurm/sbatch --parsable -w n2 --wrap 'echo >>starts; [ "$(wc -l <starts)" = 2 ] || sleep 900')
+	wait_for 20 here test -e ready -a -e starts
+	lab stop n2
+	here test -e told
+	assert_status 125 here timeout 10 mosixctl wait "$job"
+	assert_match "$(here mosixctl explain "$job" | xargs -0)" 'node has shut down'
+	boot n2
+	here timeout 60 mosixctl wait -q "1.$((id / 1000))"
+	assert_eq "$(here sh -c 'wc -l <starts')" 2 starts
+}
+try "a job that can do neither gets SIGTERM and counts as lost, and one of sbatch starts again" resident
+
+counts() { here mosix-run -q -d -o out --time-limit 2s --checkpoint-every 1h --checkpoint-file saved "$@" \
+	sh -c 'i=0; until [ -e go ]; do echo $((i += 1)); sleep 0.1; done'; }
+has_tries() { [ "$(here mosixctl ps -o tries "$1" | tail -n 1 | tr -dc '0-9/' | cut -d / -f 1)" -ge "$2" ]; }
+slices() {
+	local job
+	new_directory
+	job=$(counts --retry 20)
+	wait_for 60 has_tries "$job" 3
+	here touch go
+	here timeout 60 mosixctl wait -q "$job"
+	assert_eq "$(here grep -v '^mosix' out)" "$(seq "$(here grep -vc '^mosix' out)")"
+}
+try "with checkpoints and --retry, a job goes on in slices of its time limit" slices
+
+last_slice() {
+	local job
+	new_directory
+	job=$(counts --retry 1)
+	assert_status 124 here timeout 60 mosixctl wait -q "$job"
+	assert_eq "$(here grep -cx 1 out)" 1 starts
+	here touch go
+	here timeout 60 mosixctl wait -q "$(here mosix-run -d --restore saved)"
+}
+try "after its last slice it is saved, and then ends" last_slice
