@@ -63,6 +63,9 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 	time in which it waits, is frozen or is parked does not count. Write _90m_, _1h30m_, _2d_, or as in Slurm
 	_1:30:00_ or _2-12_. A plain number means seconds, not minutes as in Slurm.
 
+	A job with *--checkpoint-every* is saved first. If it has a *--retry* left, it is parked instead, and goes on at
+	its next turn in the queue. So a long job can run in slices.
+
 *--array* _INDEXES_[*%*_N_]
 	Run the command once for each index, at most _N_ at a time (see *Arrays*). _INDEXES_ is a list
 	like *1-100*, *1,5,9* or *0-90:10*. Implies *--queue* and *--detach*.

@@ -70,7 +70,8 @@ node that has joined the cluster after its submission.
 	This orders your own jobs. It is the negative of *mosix-run --priority*, and counts up to 100.
 
 *--requeue*
-	*scontrol requeue* works unless the job has *--no-requeue*. A job whose node fails is not requeued.
+	*scontrol requeue* works unless the job has *--no-requeue*. A job whose node shuts down or reboots starts again, up
+	to five times.
 
 *--wait*
 	For an array, *sbatch* exits with the status of the first task that has failed.

@@ -27,6 +27,9 @@ _fs.fanotify.max_user_groups_ to 32768, unless they are higher.
 *-c*, *--config* _FILE_
 	Read _FILE_ instead of _/etc/mosix/mosixd.conf_ (see *mosixd.conf*(5)).
 
+*-s*, *--shut-down*
+	Clear the node as described under SHUTDOWN, and wait for that. The node takes no job until the daemon restarts.
+
 *-r*, *--reload*
 	Make the running daemon reload its configuration, map and key, as *systemctl reload mosixd* does. After an
 	error, it keeps its old settings, and this command exits with 1.
@@ -43,11 +46,19 @@ The daemon can be stopped, restarted, upgraded or killed at any time. Jobs, thei
 mounted file systems lose nothing. Until it is back, no job can start or move on that node, and no job's end is
 reported. *systemctl stop mosixd* does not remove guests from a node.
 
-A reboot ends the jobs that run on the node, so run *mosixctl drain* first. It also ends the node's own jobs elsewhere,
-unless they are detached. Those wait until the node returns.
+# SHUTDOWN
 
-After a power cut at home, those jobs may have lost their last writes (*mosix-consistency*(7)). Their next *fsync*(2)
-then fails with EIO, unless they have moved since.
+When the machine shuts down, _mosix-shutdown.service_ first clears the node, and shows its progress on the console:
+
+- Guests move away. One that cannot is parked at its home, and goes on when a node can take it.
+- The node's own detached jobs are parked, wherever they run, and go on after the boot. They get back their files in _/tmp_
+  and _/dev/shm_, up to *--keep-files*. One that cannot be parked moves away if it can, and waits there for its home.
+- What remains, at the latest after ten minutes, gets SIGTERM, and SIGKILL ten seconds later. It counts as lost.
+
+The node's other jobs end with their *mosix-run*.
+
+After a power cut at home, the detached jobs on other nodes go on, but may have lost their last writes
+(*mosix-consistency*(7)). Their next *fsync*(2) then fails with EIO, unless they have moved since.
 
 # CHANGING THE KEY
 
