@@ -29,13 +29,12 @@ constexpr double TICK_SECONDS = 0.1;
 constexpr int64_t TERM_MS = 10000;
 constexpr int64_t KILL_MS = 10000;
 constexpr unsigned int PARKINGS_AT_ONCE = 8;
-constexpr unsigned int PARK_FAILURES_MAX = 2;
 
 static struct {
 	struct local_socket *socket;
 	int asker;
 	enum { SAVING, TERMINATING, KILLING } phase;
-	int64_t until_ms;
+	int64_t since_ms;  /* of the phase */
 	unsigned int told; /* the number of jobs in the last line */
 	char why[ERR_MAX];
 	struct ev_timer timer;
@@ -46,17 +45,26 @@ static bool is_alive(const struct copy *c)
 	return !c->discarded && !c->exit_report;
 }
 
+/* An obstacle may pass, and a daemon may be restarting. */
+static bool is_patient(void)
+{
+	return clock_ms() < state.since_ms + SAVE_PATIENCE_MS;
+}
+
 /* Returns how many of this home's jobs are not on disk yet, and may still get there. */
 static unsigned int save_own_jobs(struct mosixd *d)
 {
 	unsigned int count = 0;
 
 	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
+		const struct node *n = nodes_find(d, j->copy.node);
+
 		if (!j->spec->detach || j->spec->parent || job_has_ended(j))
 			continue;
 		if (job_is_parked(j))
-			count += j->life.state == LIFE_PARKED_UNSAFE ||
-				 (j->copy.node && node_is_reachable(nodes_find(d, j->copy.node)));
+			count += j->life.state == LIFE_PARKED_UNSAFE || (n && node_is_reachable(n));
+		else if (n && !node_is_linked(n))
+			count += is_patient();
 		else
 			count += count >= PARKINGS_AT_ONCE || job_save_before_stop(j, state.why);
 	}
@@ -68,16 +76,17 @@ static bool send_away(struct copy *c)
 {
 	const struct node *home = nodes_find(c->d, jobid_home(c->key.job));
 
-	if (!is_alive(c) || c->settings.resident || !node_is_reachable(home))
+	if (!is_alive(c) || c->settings.resident)
 		return false;
+	if (!node_is_reachable(home))
+		return is_patient();
 	/* Any other job of this home ends with its mosix-run. */
 	if (home->self)
 		return c->detached && !balancer_cannot_move(c);
 	if (!balancer_cannot_move(c) || c->checkpoint_req)
 		return true;
 	(void)park_request_because(c, state.why);
-	return copy_is_being_parked(c) ||
-	       (!c->d->own_info->criu_problem && copy_park_failures(c) < PARK_FAILURES_MAX);
+	return copy_is_being_parked(c) || (!c->d->own_info->criu_problem && is_patient());
 }
 
 static bool is_saving(struct mosixd *d)
@@ -102,6 +111,9 @@ static void terminate(struct copy *c)
 	_cleanup_free_ pid_t *pids = nullptr;
 	char cgroup[CGROUP_PATH_MAX + 64];
 
+	/* The signal would go along with a copy that gets away after all. */
+	if (c->ends_with_node || c->move_number || c->checkpoint_req)
+		return;
 	log_warn("Job %s can neither move nor be saved, and ends", jobid_str(c->key.job).s);
 	dprintf(state.asker, "Job %s can neither move nor be saved\n", jobid_str(c->key.job).s);
 	c->ends_with_node = true;
@@ -111,22 +123,23 @@ static void terminate(struct copy *c)
 			(void)kill(pids[i], SIGTERM);
 }
 
-static void begin_phase(struct mosixd *d, void (*end)(struct copy *c), int64_t ms)
+static void kill_copy(struct copy *c)
 {
-	state.phase++;
-	state.until_ms = clock_ms() + ms;
-	for (struct copy *c = copies_first(d); c; c = c->hh.next)
-		if (is_alive(c))
-			end(c);
+	c->ends_with_node = true;
+	copy_kill(c);
 }
 
-static bool has_live_copies(struct mosixd *d)
+/* Returns false if no copy is alive. */
+static bool end_copies(struct mosixd *d, void (*end)(struct copy *c))
 {
-	const struct copy *c = copies_first(d);
+	bool has_any = false;
 
-	while (c && !is_alive(c))
-		c = c->hh.next;
-	return c;
+	for (struct copy *c = copies_first(d); c; c = c->hh.next)
+		if (is_alive(c)) {
+			has_any = true;
+			end(c);
+		}
+	return has_any;
 }
 
 /* Before the machine goes down, each home that listens should have heard of the ends. */
@@ -142,13 +155,16 @@ static bool has_reports(struct mosixd *d)
 static void on_tick(struct ev_loop *loop, struct ev_timer *timer, int revents)
 {
 	struct mosixd *d = timer->data;
-	const bool has_time = clock_ms() < state.until_ms;
+	const int64_t ms = clock_ms() - state.since_ms;
 
-	if (state.phase == SAVING && !(has_time && is_saving(d))) {
-		begin_phase(d, terminate, TERM_MS);
-	} else if (state.phase == TERMINATING && !(has_time && has_live_copies(d))) {
-		begin_phase(d, copy_kill, KILL_MS);
-	} else if (state.phase == KILLING && !(has_time && has_reports(d))) {
+	if (state.phase == SAVING && !(ms < (int64_t)SAVE_MS && is_saving(d))) {
+		state.phase = TERMINATING;
+		state.since_ms = clock_ms();
+	} else if (state.phase == TERMINATING && !(ms < TERM_MS && end_copies(d, terminate))) {
+		state.phase = KILLING;
+		state.since_ms = clock_ms();
+		(void)end_copies(d, kill_copy);
+	} else if (state.phase == KILLING && !(ms < KILL_MS && has_reports(d))) {
 		ev_timer_stop(loop, timer);
 		state.asker = fd_close(state.asker);
 	}
@@ -163,7 +179,7 @@ static void on_request(struct mosixd *d, int fd)
 	snprintf(state.why, sizeof(state.why), "%s shuts down", node_title(d, d->config.self));
 	log_info("%s", state.why);
 	state.asker = fd;
-	state.until_ms = clock_ms() + SAVE_MS;
+	state.since_ms = clock_ms();
 	admin_go_down(d);
 	timer_start(d->loop, &state.timer, on_tick, d, TICK_SECONDS, TICK_SECONDS);
 	/* The own jobs come first, so that the drain does not move them in vain. */

@@ -64,7 +64,7 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 	_1:30:00_ or _2-12_. A plain number means seconds, not minutes as in Slurm.
 
 	A job with *--checkpoint-every* is saved first. If it has a *--retry* left, it is parked instead, and goes on at
-	its next turn in the queue. So a long job can run in slices.
+	its next turn in the queue. So a long job can run in slices. One that cannot be parked ends without a retry.
 
 *--array* _INDEXES_[*%*_N_]
 	Run the command once for each index, at most _N_ at a time (see *Arrays*). _INDEXES_ is a list

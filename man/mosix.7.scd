@@ -72,7 +72,8 @@ Each job runs in its own container.
 - _/dev/shm_ and System V IPC are those of home. A job comes home to use System V IPC; if it cannot, the call fails with
   ENOSYS. Some jobs have their own; see *--own-shm* and *--own-ipc* in *mosix-run*(1).
 - _/run_ has home's _lock_ and _user/UID_. It also has the sockets, with their folders, that the user can reach in home's
-  _/run_ at the job's start, except those of systemd and name services. A job with *--resident* has none of these sockets.
+  _/run_ at the job's start, except those of systemd and name services. If a server makes its folder anew, or a socket
+  directly in _/run_, only new jobs reach it. A job with *--resident* has none of these sockets.
 - The host name, users and groups are those of home.
 - _/sys_ and the network are those of the job's node. With *mosix-run --net*, the job has its own network.
 - Set-user-ID bits, set-group-ID bits and file capabilities have no effect.

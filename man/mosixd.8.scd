@@ -52,8 +52,9 @@ When the machine shuts down, _mosix-shutdown.service_ first clears the node, and
 
 - Guests move away. One that cannot is parked at its home, and goes on when a node can take it.
 - The node's own detached jobs are parked, wherever they run, and go on after the boot. They get back their files in _/tmp_
-  and _/dev/shm_, up to *--keep-files*. One that cannot be parked moves away if it can, and waits there for its home.
-- What remains, at the latest after ten minutes, gets SIGTERM, and SIGKILL ten seconds later. It counts as lost.
+  and _/dev/shm_ as they left them, up to *--keep-files*. One that cannot be parked moves away if it can, and waits there for its home.
+- A job that can do neither gets 30 seconds for its obstacle to pass, and all jobs together get ten minutes. What remains
+  gets SIGTERM, and SIGKILL ten seconds later. It counts as lost.
 
 The node's other jobs end with their *mosix-run*.
 

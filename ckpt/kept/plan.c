@@ -321,14 +321,25 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(f, remark);
 }
 
+/* The holder follows an open file whose name another has taken. */
 static enum kept_action action_after_boot(const struct kept_restore *restore, const Kept__File *f,
 					  struct err *remark)
 {
+	if (f->state != KEPT_GONE) {
+		if (f->state != KEPT_REPLACED || !f->has_sums || f->uses & KEPT_HELD)
+			return KEPT_SKIP;
+		err_set(remark, 0,
+			"another file has taken the name of its %s since its home's reboot; move "
+			"that away",
+			f->path);
+		return KEPT_REFUSE;
+	}
 	if (check_creation(restore, f, remark) == 0)
 		return KEPT_PUT_BACK;
 	if (can_use_copy(f))
 		return KEPT_COPY;
-	err_wrap(remark, 0, "%s is gone since its home's reboot, and cannot be put back", f->path);
+	err_wrap(remark, 0, "%s is gone since its home's reboot%s, and cannot be put back", f->path,
+		 f->uses & KEPT_HELD ? "" : " (any file of that name lets the job go on)");
 	return KEPT_REFUSE;
 }
 
@@ -456,8 +467,9 @@ static enum kept_action choose_action(const struct kept_restore *restore, Kept__
 		return KEPT_SKIP;
 	if (f->state == KEPT_SAME || f->state == KEPT_GROWN)
 		return KEPT_USE;
-	if (restore->was_parked && restore->has_booted && f->state == KEPT_GONE &&
-	    kept_is_volatile(f->path) && !(f->uses & (KEPT_OF_NODE | KEPT_INIT)))
+	if (restore->was_parked && restore->has_booted && kept_is_volatile(f->path) &&
+	    (f->state == KEPT_GONE || !kept_is_program(f)) &&
+	    !(f->uses & (KEPT_OF_NODE | KEPT_INIT)))
 		return action_after_boot(restore, f, remark);
 	if (restore->was_parked && !kept_is_program(f))
 		return KEPT_SKIP;

@@ -33,9 +33,12 @@ struct job_checkpoints {
 	char *problem;            /* why the last try failed, or NULL */
 	unsigned int failures;    /* of the series, in a row */
 	unsigned int delays;      /* orders in a row that have found the job busy */
-	unsigned int last_steps;  /* that job_save_before_stop() has taken */
 	struct save_request *requests; /* of users, oldest first */
 	struct save_notices notices;
+	struct last_save {
+		int64_t since_ms, next_ms; /* the first try and the next one; at first 0 */
+		bool is_over;              /* but for an order that is under way */
+	} last_save;                       /* see job_save_before_stop() */
 
 	bool is_seen_running;    /* since its restore, mosixd's start and a former home's return */
 	uint32_t lost_on;        /* its node before the present recovery, or 0 */

@@ -42,13 +42,6 @@ bool copy_is_being_parked(const struct copy *c)
 		clock_ms() < p->at_ms + ANSWER_MS);
 }
 
-unsigned int copy_park_failures(const struct copy *c)
-{
-	const struct park_request *p = request_of(c);
-
-	return p ? p->failures : 0;
-}
-
 static bool is_pausing(const struct park_request *p)
 {
 	if (p->is_open)

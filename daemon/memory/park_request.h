@@ -24,7 +24,6 @@ int park_request_because(struct copy *c, char *why);
 int park_request_for_memory(struct copy *c, uint32_t resume_mib);
 bool copy_is_being_parked(const struct copy *c);
 bool copy_may_be_parked(const struct copy *c);
-unsigned int copy_park_failures(const struct copy *c);
 
 /* For subscriptions.c. */
 int park_request_on_refused(struct mosixd *d, uint32_t from, Mosix__ParkRequest *m);

@@ -98,6 +98,11 @@ static void begin_source(struct move *mv)
 		post_failed(mv, &e);
 		return;
 	}
+	if (c->ends_with_node) {
+		err_set(&e, 0, "It has been told to end, because its node shuts down");
+		post_failed(mv, &e);
+		return;
+	}
 	FAIL_POINT("daemon/source/begin");
 	inet_ntop(AF_INET, &n->addr, address, sizeof(address));
 	free(mv->begin->address);

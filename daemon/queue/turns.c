@@ -674,6 +674,13 @@ static bool is_requeued_for_loss(const struct waiting_job *w, const struct job *
 	       q->tries < LOSSES_MAX;
 }
 
+/* A new start would replace the checkpoint that the job has got at its time limit. */
+static bool needs_retry(const struct job *j)
+{
+	return (j->end.status || j->end.lost) && job_spec_has_retries(j->spec) &&
+	       !(j->queued.timed_out && j->spec->checkpoint_every);
+}
+
 void turns_on_job_ending(struct job *j)
 {
 	struct waiting_job *w = find_started(j);
@@ -688,7 +695,7 @@ void turns_on_job_ending(struct job *j)
 	} else if (j->spec->queue->requeues || is_requeued_for_loss(w, j)) {
 		j->end.returns = true;
 		w->record->retries++;
-	} else if ((j->end.status || j->end.lost) && job_spec_has_retries(j->spec)) {
+	} else if (needs_retry(j)) {
 		j->end.returns = true;
 		w->record->tries = j->spec->queue->tries + 1;
 		j->d->counters.retries++;

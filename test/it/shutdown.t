@@ -78,6 +78,57 @@ too_large() {
 }
 try "one whose temporary files were not saved stays parked, and says why" too_large
 
+name_is_taken() {
+	local closed
+	begin
+	start taken -n n1
+	wait_for 20 here mosixctl park "${jobs[taken]}"
+	closed=$(here sh -c 'ls -d /dev/shm/tmp.*/rows')
+	lab stop n1
+	boot n1
+	here sh -c 'mkdir "${0%/*}" && echo other >"$0"' "$closed"
+	here mosixctl continue "${jobs[taken]}"
+	wait_for 60 here sh -c "mosixctl explain ${jobs[taken]} | xargs -0 | grep -q 'has taken the name'"
+	here rm "$closed"
+	here mosixctl continue "${jobs[taken]}"
+	finish_all
+}
+try "one whose temporary file has a successor waits until that is gone" name_is_taken
+
+home_restarts() {
+	local shutdown
+	begin
+	start bound --on n2
+	lab sh n1 systemctl stop mosixd
+	wait_for 20 fails lab sh -u alice n2 timeout 5 mosix-run -n n1 true
+	lab stop n2 &
+	shutdown=$!
+	wait_for 20 log_has n2 'shuts down'
+	lab sh n1 systemctl start mosixd
+	wait $shutdown
+	boot n2
+	finish_all
+}
+try "a shutdown waits for a home whose mosixd restarts" home_restarts
+
+passing_obstacle() {
+	local shutdown before
+	begin
+	jobs[locked]=$(here mosix-run -d -h -o out-locked sh -c \
+		'flock lock sh -c ": >held; until [ -e free ]; do sleep 0.1; done"; exec sh -e sum locked')
+	wait_for 20 here test -e held
+	before=$(log_count n1 'is not parked')
+	lab sh n1 mosixd --shut-down &
+	shutdown=$!
+	wait_for 20 log_has n1 'is not parked' $((before + 2))
+	here touch free
+	wait $shutdown
+	lab stop n1
+	boot n1
+	finish_all
+}
+try "it also waits for a lock that keeps a job from being parked" passing_obstacle
+
 resident() {
 	local job id
 	new_directory
@@ -118,3 +169,28 @@ last_slice() {
 	here timeout 60 mosixctl wait -q "$(here mosix-run -d --restore saved)"
 }
 try "after its last slice it is saved, and then ends" last_slice
+
+node_restarts() {
+	local job
+	new_directory
+	job=$(counts --on n2 --retry 20)
+	wait_for 20 here test -s out
+	lab sh n2 systemctl stop mosixd
+	wait_for 20 here grep -qx 35 out
+	lab sh n2 systemctl start mosixd
+	wait_for 60 has_tries "$job" 2
+	here touch go
+	here timeout 60 mosixctl wait -q "$job"
+	assert_eq "$(here grep -cx 1 out)" 1 starts
+}
+try "a slice lasts until the mosixd of its node is back" node_restarts
+
+no_slices() {
+	local job
+	new_directory
+	job=$(counts --on n1 --retry 5 flock lock)
+	assert_status 124 here timeout 100 mosixctl wait -q "$job"
+	assert_eq "$(here grep -cx 1 out)" 1 starts
+	here test -e saved
+}
+try "a job that cannot be parked keeps its checkpoint, and does not start again" no_slices

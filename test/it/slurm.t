@@ -84,12 +84,12 @@ step "a waiting script and its sbatch --wait survive a crash of mosixd" daemon_d
 
 job_is_lost() {
 	local id
-	id=$(sbatch -w n2 --wrap 'touch began; exec sleep 1000')
+	id=$(sbatch --no-requeue -w n2 --wrap 'touch began; exec sleep 1000')
 	wait_for 20 here test -e began
 	lose_guests n2
 	wait_for 20 shows NODE_FAIL sacct -nPj "$id" -o State
 }
-step "a job that is lost has the state NODE_FAIL" job_is_lost
+step "a job that is lost and may not start again has the state NODE_FAIL" job_is_lost
 
 signal_and_requeue() {
 	local id

@@ -373,7 +373,7 @@ void checkpoint_tick(struct job *j)
 	if (every && !c->due_usec)
 		c->due_usec = now + every - (now - j->born_usec) % every;
 	if (!every || now < MAX(c->due_usec, c->stops_until_usec) || j->queued.timed_out ||
-	    c->last_steps)
+	    c->last_save.since_ms)
 		return;
 	r = check_can_save(j, &e);
 	if (r == -EBUSY || r == -EAGAIN || r == -EHOSTUNREACH)

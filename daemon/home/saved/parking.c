@@ -360,7 +360,7 @@ void parking_begin(struct job *j, const Mosix__GuestExited *m, Mosix__Parking *f
 		j->checkpoints.parking->who = j->checkpoints.who;
 		j->checkpoints.req = 0;
 	}
-	j->checkpoints.last_steps = 0;
+	j->checkpoints.last_save = (struct last_save){};
 	if (facts->by_user)
 		life_set_freeze(&j->life, LIFE_FROZEN_BY_USER, true);
 	j->usage.earlier_cpu_usec += m->cpu_usec;

@@ -43,6 +43,7 @@ void job_resume_for_user(struct job *j, struct node *n, const struct requester *
  * fails; then it takes the last checkpoint of its series. Call it again until it returns false.
  */
 bool job_save_before_stop(struct job *j, const char *why);
+constexpr int64_t SAVE_PATIENCE_MS = 30000; /* for an obstacle to pass */
 /* Handles mosixctl park. */
 void job_park_for_user(struct job *j, const struct requester *who);
 

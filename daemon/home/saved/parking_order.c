@@ -16,7 +16,7 @@
 #include "daemon/home/user_settings.h"
 #include "job/container/job_spec.h"
 
-constexpr unsigned int PARK_TRIES = 2;
+constexpr int64_t PAUSE_MS = 2000;
 
 static const struct requester nobody = {.by_daemon = true};
 
@@ -106,21 +106,25 @@ int parking_on_request(struct mosixd *d, uint32_t from, Mosix__ParkRequest *m)
 bool job_save_before_stop(struct job *j, const char *why)
 {
 	struct job_checkpoints *c = &j->checkpoints;
+	struct last_save *last = &c->last_save;
 	const int r = checkpoint_check_job(j, NULL);
+	const int64_t now = clock_ms();
 	struct err e;
 
-	if (r < 0 && r != -EBUSY)
+	if (r < 0 && r != -EBUSY && r != -EHOSTUNREACH)
 		return false;
-	if (c->last_steps > PARK_TRIES)
+	if (last->is_over)
 		return c->req;
-	if (r < 0 || j->move.arbiter)
+	if (r < 0 || j->move.arbiter || now < last->next_ms)
 		return true;
-	if (why && c->last_steps < PARK_TRIES) {
-		c->last_steps++;
+	if (!last->since_ms)
+		last->since_ms = now;
+	if (why && now < last->since_ms + SAVE_PATIENCE_MS && check_can_park(j, &e) != -ENOTSUP) {
+		last->next_ms = now + PAUSE_MS;
 		order_parking(j, &nobody, why, 0);
 		return true;
 	}
-	c->last_steps = PARK_TRIES + 1;
+	last->is_over = true;
 	return j->spec->checkpoint_every && clock_usec() >= c->stops_until_usec &&
 	       !job_is_frozen(j, LIFE_FROZEN_BY_USER) &&
 	       checkpoint_order(j, &nobody, j->spec->checkpoint_file, NULL, &e) == 0;
