@@ -88,8 +88,8 @@ A job reaches the servers on its home's loopback and unix sockets, such as a dat
 such connections move with the job. The server sees the process ID of *mosix-run*. As on a network, a write
 returns before its data arrive.
 
-A job comes home if it needs more than that, for example to listen, to send datagrams, to watch a file or to use a named
-pipe. A detached job comes home for any such connection. *mosixctl explain* says why it came. If the job cannot
+A job comes home if it needs more than that, for example to listen, to learn its machine's addresses, to send datagrams, to
+watch a file or to use a named pipe. A detached job comes home for any such connection. *mosixctl explain* says why it came. If the job cannot
 come, *mosix-run* says so. A call for a server then fails with EHOSTUNREACH; any other is made on the job's node.
 
 Queries for a name server on loopback go home while the job stays where it is.

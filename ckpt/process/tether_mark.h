@@ -20,7 +20,7 @@
 #define TETHER_STAND_IN BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
 /* MSG_PROXY, which Linux ignores. It lets the sendmsg() pass that brings the guest the listener. */
 #define TETHER_UNHELD_SEND 0x10
-#define TETHER_LENGTH_MAX 452 /* instructions */
+#define TETHER_LENGTH_MAX 461 /* instructions */
 #define TETHER_RESTART 513    /* the kernel's ERESTARTNOINTR, which restarts a call in any case */
 /* No signal handler may interrupt a call that the guest has taken: it would fail with EINTR. */
 #define TETHER_FLAGS                                                                 \

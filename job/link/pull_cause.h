@@ -6,9 +6,8 @@
 
 enum pull_cause {
 	PULL_OTHER,
-	PULL_LISTENS,   /* if it has bound a port or a name of its choice, it has been pulled before
-			 */
-	PULL_DATAGRAMS, /* it sends too many for the tether */
+	PULL_LISTENS,     /* at a free port, or it asks for an address at which it could */
+	PULL_DATAGRAMS,   /* it sends too many for the tether */
 	PULL_SHARED_PIPE, /* it waits for a pipe that others read too */
 	PULL_MAPPED_FILE, /* it writes a file that another program maps */
 	PULL_TO_SPREAD,   /* home's own pull, for which no call waits */

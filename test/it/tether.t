@@ -479,15 +479,30 @@ gets_shim_later() {
 }
 ! campaign || try "... and if it gets its shim in a later move, from a tracer" gets_shim_later
 
-own_address() {
-	assert_eq "$(script <<-'SH'
-		placed 'python3 -c "import socket as s; u = s.socket(type=s.SOCK_DGRAM); u.connect((\"10.77.0.1\", 9))
-		s.socket().bind((u.getsockname()[0], 7113)); print(\"bound\")"'
-		: >go; wait $!
+own_address() { # COMMAND
+	assert_match "$(script <<-SH
+		cat >ask <<'END'
+		$1
+		END
+		placed 'sh ask'
+		: >go; wait \$!
 	SH
-	)" bound
+	)" '^[^2]*10\.77\.0\.1\b'
 }
-try "a job that binds to its node's own address stays there" own_address
+try "a job learns home's address from the list of cards" own_address 'hostname -I | tr " " "\n" | grep 10.77'
+try "and from iproute2" own_address 'ip -o route get 10.77.0.9 | grep -o "src [0-9.]*"'
+try "and from a route" own_address 'python3 -c "import socket as s; u = s.socket(type=s.SOCK_DGRAM)
+u.connect((\"10.77.0.9\", 53)); print(u.getsockname()[0])"'
+try "and from a card" own_address 'python3 -c "import fcntl, socket as s
+print(s.inet_ntoa(fcntl.ioctl(s.socket(), 0x8915, b\"eth0\".ljust(40, bytes(1)))[20:24]))"'
+sorts_addresses() {
+	assert_eq "$(script <<-'SH'
+		placed 'getent ahosts localhost >/dev/null; : >sorted; until [ -e end ]; do sleep 0.02; done'
+		: >go; await sorted; node $!; : >end; wait $!
+	SH
+	)" n2
+}
+try "it stays away to look localhost up" sorts_addresses
 
 pid_file() {
 	assert_eq "$(script <<-'SH'

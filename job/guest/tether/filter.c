@@ -16,6 +16,7 @@
 #include <sys/param.h>
 #include <sys/personality.h>
 #include <sys/ptrace.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/user.h>
 #include <linux/audit.h>
@@ -114,6 +115,13 @@ static const struct sock_filter stand_ins[] = {
 	SKIP(BPF_JEQ, SO_PASSPIDFD, 0, 1),
 	HOLD,
 	LOAD(nr),
+};
+
+/* iproute2 sets an option of netlink, and then sends its requests without an address. */
+static const struct sock_filter address_calls[] = {
+	SKIP(BPF_JEQ, SYS_setsockopt, 0, 2), LOAD(args[1]), SKIP(BPF_JEQ, SOL_NETLINK, 4, 5),
+	SKIP(BPF_JEQ, SYS_ioctl, 0, 4),      LOAD(args[1]), SKIP(BPF_JEQ, SIOCGIFCONF, 1, 0),
+	SKIP(BPF_JEQ, SIOCGIFADDR, 0, 1),    HOLD,          LOAD(nr),
 };
 
 static const struct sock_filter accepts[] = {
@@ -346,6 +354,15 @@ bool tether_filter_holds_sockets(const struct job_copy *c)
 	return !job_copy_is_at_home(c) && !c->spec->network && !c->spec->resident;
 }
 
+bool tether_filter_is_address_call(const struct job_copy *c, const struct held_call *call)
+{
+	const uint32_t what = (uint32_t)call->args[1];
+
+	return tether_filter_holds_sockets(c) && !c->spec->user_placed &&
+	       (call->number == SYS_ioctl ? what == SIOCGIFCONF || what == SIOCGIFADDR
+					  : call->number == SYS_setsockopt && what == SOL_NETLINK);
+}
+
 unsigned short tether_filter_build(const struct job_copy *c,
 				   struct sock_filter ret[TETHER_LENGTH_MAX])
 {
@@ -418,6 +435,8 @@ unsigned short tether_filter_build(const struct job_copy *c,
 		APPEND(ret, count, messages);
 	if (has_stand_ins)
 		APPEND(ret, count, stand_ins);
+	if (holds_sockets && !spec->user_placed)
+		APPEND(ret, count, address_calls);
 	if (holds_sharing && job_copy_carries(c))
 		APPEND(ret, count, accepts);
 	if (seen_cpus_differ_in_set(spec, !is_away))

@@ -21,6 +21,7 @@
 #include <unistd.h>
 #include <linux/magic.h>
 #include <linux/openat2.h>
+#include <linux/rtnetlink.h>
 
 #include "ckpt/process/file_reader.h"
 #include "ckpt/process/pid_cursor.h"
@@ -264,6 +265,34 @@ static bool has_query_socket(const struct trial *t)
 	return fd >= 0 && netns_is_other(fd);
 }
 
+/* The job may tell its clients what it learns, and it would listen at home. */
+static void pull_for_address(struct trial *t)
+{
+	if (t->copy->spec->user_placed)
+		return;
+	pull(t, "asks for the addresses of this machine");
+	t->verdict->cause = PULL_LISTENS;
+}
+
+/* getaddrinfo() sends this only to sort its results. Those who list addresses also ask for links.
+ */
+static bool is_sorting_request(const struct trial *t)
+{
+	struct nlmsghdr h = {};
+
+	return t->call->number == SYS_sendto &&
+	       read_datagram(t, (uint8_t *)&h, sizeof(h)) == NLMSG_SPACE(sizeof(struct rtgenmsg)) &&
+	       h.nlmsg_type == RTM_GETADDR;
+}
+
+static void judge_netlink(struct trial *t)
+{
+	_cleanup_fd_ int fd = socket_request_copy_fd(t->call);
+
+	if (socket_get_int(fd, SOL_SOCKET, SO_PROTOCOL) == NETLINK_ROUTE && !is_sorting_request(t))
+		pull_for_address(t);
+}
+
 static void judge_ip_connect(struct trial *t)
 {
 	struct service *s = &t->verdict->service;
@@ -281,6 +310,8 @@ static void judge_ip_connect(struct trial *t)
 				port != DNS_PORT;
 	if (t->verdict->dials_out && t->question->may_need_home)
 		pull(t, "connects to another machine, and has sockets or inherited files at home");
+	else if (!is_this_machine(t, s) && t->call->number == SYS_connect && has_protocol(t, "UDP"))
+		pull_for_address(t);
 	if (!is_this_machine(t, s) || !port)
 		return;
 	is_udp = has_protocol(t, "UDP");
@@ -429,6 +460,8 @@ static void judge_connect(struct trial *t)
 		judge_ip_connect(t);
 	else if (t->address.any.sa_family == AF_UNIX)
 		judge_unix_connect(t);
+	else if (t->address.any.sa_family == AF_NETLINK)
+		judge_netlink(t);
 }
 
 /* Home is asked about one server only, so a batch for several needs home in any case. */
@@ -623,6 +656,18 @@ static bool is_message(const struct held_call *call)
 	return call->number == SYS_sendmsg || call->number == SYS_sendmmsg;
 }
 
+static void judge_network_call(struct trial *t)
+{
+	if (t->call->number == SYS_ioctl)
+		pull_for_address(t);
+	else if (t->call->number == SYS_setsockopt)
+		judge_netlink(t);
+	else if (is_message(t->call))
+		judge_messages(t);
+	else
+		judge_socket_call(t);
+}
+
 static int judge_as_user(struct trial *t)
 {
 	const struct file_user user = job_spec_user(t->copy->spec);
@@ -636,7 +681,7 @@ static int judge_as_user(struct trial *t)
 		mapping_judge(t->copy, t->call, t->verdict);
 	/* A process with a network namespace of its own has its own "this machine". */
 	else if (r == 0 && tasks_namespace(t->call->tid, "net") == tasks_namespace(getpid(), "net"))
-		(is_message(t->call) ? judge_messages : judge_socket_call)(t);
+		judge_network_call(t);
 	file_user_become_root();
 	return r;
 }
@@ -676,7 +721,7 @@ static int judge_call(const struct job_copy *c, const struct tether_question *q,
 		refresh_source(call);
 	} else if (call->number == AWAITED_SEARCH) {
 		awaited_input_search(&ret->input, c->cgroup);
-	} else if (awaited_input_is_call(call->number)) {
+	} else if (awaited_input_is_call(call->number) && !tether_filter_is_address_call(c, call)) {
 		awaited_input_add(&ret->input, call);
 	} else if (seek_is_call(call->number)) {
 		if (!seek_prepare(call) && q->is_for_deputy)

@@ -752,7 +752,8 @@ static bool may_name_address(const struct tether *t, const struct held_call *cal
 		return false;
 	protocol = held_call_protocol(call);
 	return call->args[2 + (call->number == SYS_sendmmsg)] & MSG_FASTOPEN ||
-	       !strncmp(protocol.s, "UDP", strlen("UDP")) || !strcmp(protocol.s, "UNIX");
+	       !strncmp(protocol.s, "UDP", strlen("UDP")) || !strcmp(protocol.s, "UNIX") ||
+	       !strcmp(protocol.s, "NETLINK");
 }
 
 /* Returns false if the call does not concern the carried descriptors. */
@@ -805,6 +806,8 @@ static bool sort_carried(struct tether *t, struct call *c, const struct seccomp_
 
 static void on_call(void *tether, struct call *c, const struct seccomp_data *data)
 {
+	struct tether *t = tether;
+
 	if (c->what.number == SYS_pidfd_open)
 		c->what.args[1] = 0; /* the errand is a kill() with this signal */
 	if (data->arch != AUDIT_ARCH_X86_64) {
@@ -813,12 +816,12 @@ static void on_call(void *tether, struct call *c, const struct seccomp_data *dat
 		c->verdict = (struct verdict){VERDICT_PULL, .text = "it starts a 32-bit program"};
 	} else if (stat_shim_serves(c->what.number) && c->what.args[0] == UINT64_MAX &&
 		   c->what.args[1] == (KEY_OF_KEPT | KEY_OF_DEVICE) &&
-		   !job_copy_is_at_home(((struct tether *)tether)->copy)) {
+		   !job_copy_is_at_home(t->copy)) {
 		c->is_judged = true;
 		c->verdict = (struct verdict){VERDICT_PULL, .cause = PULL_DEVICE,
 					      .text = "it looks at a device"};
-	} else if (!sort_carried(tether, c, data)) {
-		sort_call(tether, c);
+	} else if (!tether_filter_is_address_call(t->copy, &c->what) && !sort_carried(t, c, data)) {
+		sort_call(t, c);
 	}
 }
 
