@@ -38,8 +38,10 @@ Only the job's user can restore it. End the original job first; otherwise both j
 A restore brings back the job's processes, its memory, and its position in each open file. It tells you what it does to
 your files. For a detached job, these lines go to its output and to *mosixctl explain*.
 
-It also brings back the job's own _/dev/shm_ and System V objects (*--own-shm* and *--own-ipc* in *mosix-run*(1)). If the job
-has a file of home's _/dev/shm_ open or mapped to write, and that has changed, the restore needs *--roll-back* or *--overwrite*.
+A job with *--checkpoint-every* goes on saving. From the latest checkpoint of its series it continues that series, and
+otherwise it begins _mosix-JOB.ckpt_.
+
+The restore also brings back the job's own _/dev/shm_ and System V objects (*--own-shm* and *--own-ipc* in *mosix-run*(1)).
 
 A job that was saved at home is restored there, unless you ask for other nodes or for the queue. Use *--node* if
 home lacks the memory.
@@ -58,57 +60,41 @@ With *--recover*, home restores the job if the job's node reboots or stays unrea
 but home has not heard of it, its last part runs again. A job that has no checkpoint yet is lost. While home is down, nobody restores the job.
 
 A recovery may have to wait, and *mosixctl explain* says why. End the wait with *mosixctl kill -KILL* before you
-restore the job by hand. Home gives up after three recoveries without a new checkpoint.
+restore the job by hand. Home gives up after three recoveries without a new checkpoint, and if it cannot undo the job's
+changes to files. The job then counts as lost, and you can restore it by hand.
 
 # FILES OF THE JOB
 
 A checkpoint holds the files that the job has open or mapped, and its programs and libraries, up to
 *--keep-files*. A warning names what it leaves out.
 
-A restore puts back those of your files that are gone. If a program or library has changed, or an input was replaced,
-the job uses a private copy of the saved file. So the job misses later security fixes. For any other change, the restore
-warns or refuses, and names the remedy. That is usually *--roll-back*, which gives the job the saved contents.
+A restored job repeats all that it did after the checkpoint. So the restore first undoes the job's changes:
 
-## Databases
+- It puts back those of your files that are gone.
+- It cuts off what the job has appended to a file, and keeps that part beside it as _.NAME.later-N_. This covers standard
+  output and error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
+- It renames the job's newer files and directories to _.NAME.later-N_.
+- With *--roll-back*, it gives the job's open files their saved contents. Use that for a database, and end its other users
+  first. Do not replace a database with a copy (DATABASES in *mosix-consistency*(7)).
 
-Restore or recover a database with *--roll-back*, and end its other users first. Without that option, the restore
-only warns of most changed databases. It refuses a changed SQLite database that has a journal.
+If a program or library has changed, or an input was replaced, the job uses a private copy of the saved file. So the job
+misses later security fixes.
 
-Do not replace the database with a copy (DATABASES in *mosix-consistency*(7)).
+## Refusals
 
-## Later writes
+If the restore finds any other change, it names the files, changes nothing and fails. Such changes are:
 
-A restored job repeats all that it did after the checkpoint. So the restore cuts off what the job has appended to
-its files since, and keeps that part beside each file as _.NAME.later-N_. This covers standard output and error if
-you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
+- a file that the job has removed, renamed or rewritten, unless the checkpoint holds it as an open or temporary file;
+- a file of the job that another program has written too, or has open for writing;
+- after a power cut at home, a file that was written in the last seconds; *--roll-back* cuts it nevertheless;
+- at a new home, and on NFS, ZFS, overlayfs or a subvolume of btrfs, a file to which the job has appended.
 
-With *--roll-back*, the job's newer files and directories also become _.NAME.later-N_, so that *make*(1) does not
-mistake a half-written file for a finished one. No restore can undo a removal
-or a rename by the job. Files that you have moved away stay as they are.
+*--overwrite* then goes on with the files as they are, so lines may appear twice. Together with *--roll-back*, the restore
+first undoes as much as it can. That suits a program that rewrites a status file and appends its results. Neither keeps a
+copy of what the job writes over.
 
-If the restore cannot be sure that only the job has written a file, it warns instead of cutting, and lines may
-appear twice. That is always so at a new home, and on NFS, ZFS, overlayfs or a subvolume of btrfs. There the warning
-names only open files.
-
-After a power cut at home, files may lack data from before the checkpoint, unless the job had called *fsync*(2).
-
-## Copies
-
-The job may write over what is newer than its checkpoint. So the restore first copies the job's files that have
-changed since. Without room for the copies it fails, unless you give *--overwrite*.
-
-The copy of an open file is _.NAME.later-N_ beside it. Other copies go to the directory _.mosix-later-N_ beside the
-checkpoint. Keep the checkpoints out of a tree that the job reads as a whole, and mind that a job like
-*rsync --delete* may remove hidden files. Remove the copies when you have checked the results.
-
-Copy important results yourself before a restore, because it makes no copy of these files:
-
-- a file that the job had yet to write;
-- on NFS and at a new home, any file that is not in the checkpoint;
-- some files that the job wrote only before its first checkpoint: hidden or empty ones, those that another job has
-  written too, and those beyond the first 1,024 names below the working directories. Temporary files do get a copy;
-- the files that the job wrote first, if it has written more than about 8,000;
-- at home, sometimes the files in a directory that a forked process made just before it ended.
+In the places of the last item, and after a power cut, the restore may miss changes to closed files, and warns of that.
+Files may then also lack data from before the checkpoint, unless the job had called *fsync*(2).
 
 ## Temporary files
 

@@ -201,12 +201,12 @@ and free memory.
 	Let each checkpoint hold up to _SIZE_ of the job's files, programs and libraries (default 512M).
 
 *--roll-back*
-	With *--restore* or *--recover*: give the job's files the contents that they had at the checkpoint, and set
-	aside the files that the job has created since. The replaced contents remain in _.NAME.replaced-N_.
+	With *--restore* or *--recover*: give the job's open files the contents that they had at the checkpoint. The
+	replaced contents remain in _.NAME.replaced-N_.
 
 *--overwrite*
-	With *--restore* or *--recover*: do not back up the files that have changed since the checkpoint,
-	and restore the job even if a database has changed.
+	With *--restore* or *--recover*: go on even if some changes to the job's files cannot be undone. See
+	*mosix-checkpoints*(7).
 
 *--new-home*
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.

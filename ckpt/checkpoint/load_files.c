@@ -258,7 +258,7 @@ static int make_plan(void *arg)
 	return 0;
 }
 
-/* The job runs only after the worker's second OK. */
+/* The job runs only after the worker's second OK, and a byte from the guest. */
 static bool has_restore_failed(const struct loading *l)
 {
 	uint8_t answer[XFER_HEADER];
@@ -269,7 +269,7 @@ static bool has_restore_failed(const struct loading *l)
 		    stream_read_full(l->store->worker, answer, sizeof(answer), -1) < 0 ||
 		    xfer_head_unpack(answer, &h) < 0 || h.kind != XFER_OK)
 			return true;
-	return false;
+	return stream_read_full(l->store->worker, answer, 1, -1) < 0;
 }
 
 /* Leaves a moment to take the changes back. Later on, another restore may rely on them. */

@@ -86,8 +86,6 @@ bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode
 /* A file that is gone and stays so may lie behind a new symbolic link. */
 static bool may_be_rewritten(const Kept__File *f)
 {
-	if (f->uses & KEPT_APPENDS && f->action == KEPT_USE && f->state == KEPT_CHANGED)
-		return !f->needs_copy;
 	return S_ISREG(f->mode) &&
 	       (f->uses & (KEPT_SCRATCH | KEPT_GUESSED | KEPT_HELD)) == KEPT_SCRATCH &&
 	       (f->action == KEPT_USE || f->action == KEPT_SKIP) && f->state != KEPT_SAME &&
@@ -100,6 +98,6 @@ void kept_name_for_witness(const Kept__File *f, struct packer *p)
 
 	if (f->action == KEPT_PUT_BACK || f->action == KEPT_ROLL_BACK)
 		witness_pack_file(p, &(struct witness_file){WITNESS_COMES_BACK, 0, f->path});
-	else if (f->lacks_place || may_be_rewritten(f))
+	else if (f->differs || may_be_rewritten(f))
 		witness_pack_file(p, &(struct witness_file){WITNESS_MAY_WRITE, offset, f->path});
 }

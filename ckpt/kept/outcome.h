@@ -24,7 +24,7 @@ int kept_outcome_take(int images, Kept__List **ret);
  * lost its name, as one does that criu opens through a temporary link.
  */
 bool kept_outcome_is_approved(const void *list, const char *path, uint64_t inode);
-/* Packs @f for WITNESS_LIST if it comes back, or if the witness must keep what has changed. */
+/* Packs @f for WITNESS_LIST if it comes back, or if it has changed. */
 void kept_name_for_witness(const Kept__File *f, struct packer *p);
 
 #endif

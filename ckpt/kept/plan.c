@@ -17,7 +17,6 @@
 #include "common/files/file_birth.h"
 #include "common/files/identity.h"
 #include "common/files/mount_point.h"
-#include "common/files/own_shm.h"
 #include "common/files/system_trees.h"
 #include "common/pack.h"
 #include "common/rights/file_user.h"
@@ -300,15 +299,32 @@ static bool is_of_system(const Kept__File *f)
 	       (kept_is_program(f) || system_trees_around(f->path));
 }
 
-static enum kept_action give_up(const Kept__File *f, struct err *remark)
+/* The job would meet a file that differs from what it remembers. @remark says how. */
+static enum kept_action mismatch(const struct kept_restore *restore, Kept__File *f,
+				 enum kept_action action, bool can_roll_back, struct err *remark)
 {
-	if (f->uses & KEPT_HELD)
-		return KEPT_REFUSE;
-	err_wrap(remark, 0, "a file " KEPT_MISMATCH);
-	return KEPT_SKIP;
+	const char *advice = can_roll_back ? "--roll-back gives the job its saved bytes, and " : "";
+	const struct err cause = *remark;
+
+	if (restore->overwrites || restore->was_parked) {
+		f->has_differs = f->differs = true;
+		err_set(remark, 0, "%s; it " KEPT_MISMATCH, cause.text);
+		return action;
+	}
+	if (restore->original_runs)
+		advice = "end the original job first, or else ";
+	err_set(remark, 0, "%s; %s--overwrite goes on with the files as they are", cause.text,
+		advice);
+	return KEPT_REFUSE;
 }
 
-static enum kept_action action_for_gone(const struct kept_restore *restore, const Kept__File *f,
+static enum kept_action give_up(const struct kept_restore *restore, Kept__File *f,
+				struct err *remark)
+{
+	return f->uses & KEPT_HELD ? KEPT_REFUSE : mismatch(restore, f, KEPT_SKIP, false, remark);
+}
+
+static enum kept_action action_for_gone(const struct kept_restore *restore, Kept__File *f,
 					struct err *remark)
 {
 	if (can_use_copy(f) && is_of_system(f))
@@ -318,7 +334,7 @@ static enum kept_action action_for_gone(const struct kept_restore *restore, cons
 	if (can_use_copy(f))
 		return KEPT_COPY;
 	err_wrap(remark, 0, "%s is gone and cannot be put back", f->path);
-	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(f, remark);
+	return f->uses & KEPT_WATCHED ? KEPT_REFUSE : give_up(restore, f, remark);
 }
 
 /* The holder follows an open file whose name another has taken. */
@@ -360,31 +376,6 @@ static bool holds_data(const struct kept_restore *restore, const Kept__File *f)
 	return !end || strcmp(end, "-shm") != 0 || !is_part_of_database(restore, f);
 }
 
-/* The job gets a file that has changed, and will write where its old memory tells it to. */
-static enum kept_action action_for_overwriting(const struct kept_restore *restore, Kept__File *f,
-					       bool can_roll_back, struct err *remark)
-{
-	const Kept__File *dir = kept_list_parent(restore->list, f);
-
-	if (is_part_of_database(restore, f)) {
-		err_set(remark, 0,
-			"the database file " CHANGED ", and the job could damage it; use %s",
-			f->path, can_roll_back ? "--roll-back" : "--overwrite to take that risk");
-		return KEPT_REFUSE;
-	}
-	/* Only the user knows whether that is the job's memory, or other programs use it too. */
-	if (!restore->recovers && path_is_within(f->path, OWN_SHM_USUAL)) {
-		err_set(remark, 0,
-			"the shared memory " CHANGED "; use %s--overwrite to go on with it",
-			f->path, can_roll_back ? "--roll-back to reset it, or " : "");
-		return KEPT_REFUSE;
-	}
-	f->has_needs_copy = f->has_lacks_place = true;
-	f->lacks_place = dir && check_writable(restore, dir->path, NULL) < 0;
-	f->needs_copy = !f->lacks_place;
-	return KEPT_USE;
-}
-
 static enum kept_action action_for_different(const struct kept_restore *restore, Kept__File *f,
 					     const struct stat *now, struct err *remark)
 {
@@ -407,7 +398,7 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		return KEPT_COPY;
 	if (restore->rolls_back && is_written) {
 		err_wrap(remark, 0, CHANGED ", and cannot be rolled back", f->path);
-		return give_up(f, remark);
+		return give_up(restore, f, remark);
 	}
 	if (is_replaced) {
 		const char *advice = "";
@@ -417,20 +408,18 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		else if (!f->has_sums && now->st_uid == f->uid && kept_looks_unchanged(f, now))
 			advice = "; if that has the same contents, use --overwrite";
 		err_set(remark, 0, REPLACED "%s", f->path, advice);
-		return give_up(f, remark);
+		return give_up(restore, f, remark);
 	}
 	*remark = (struct err){0};
 	/* Every JVM changes this file, which holds only counters for its monitoring. */
-	if (strstr(f->path, "/hsperfdata_") && f->uses & KEPT_MAPS &&
-	    (uint64_t)now->st_size == f->size)
+	if ((strstr(f->path, "/hsperfdata_") && f->uses & KEPT_MAPS &&
+	     (uint64_t)now->st_size == f->size) ||
+	    !holds_data(restore, f))
 		return KEPT_USE;
-	err_set(remark, 0, CHANGED ", and " KEPT_MISMATCH "%s", f->path,
-		can_roll_back ? "; --roll-back would restore it too" : "");
-	if (f->uses & KEPT_OVERWRITES && now->st_size && holds_data(restore, f) &&
-	    !restore->overwrites)
-		return action_for_overwriting(restore, f, can_roll_back, remark);
+	err_set(remark, 0, CHANGED, f->path);
 	/* criu compares the size and build ID of a program that is skipped. */
-	return kept_is_program(f) ? KEPT_SKIP : KEPT_USE;
+	return mismatch(restore, f, kept_is_program(f) ? KEPT_SKIP : KEPT_USE,
+			can_roll_back || can_use_copy(f), remark);
 }
 
 /* True if another user has taken a name that the job does not hold, but may use again. */
@@ -493,7 +482,7 @@ static int plan_file(const struct kept_restore *restore, int root, Kept__File *f
 	if (state < 0) {
 		f->state = KEPT_UNREACHABLE;
 		err_sys(&remark, state, "cannot compare %s with the checkpoint", f->path);
-		f->action = give_up(f, &remark);
+		f->action = give_up(restore, f, &remark);
 	} else {
 		f->state = (uint32_t)state;
 		if (goes_aside(restore, f, &now))

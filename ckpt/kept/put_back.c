@@ -18,7 +18,6 @@
 #include "common/fd.h"
 #include "common/files/identity.h"
 #include "common/files/name_list.h"
-#include "common/files/sparse_copy.h"
 #include "common/pack.h"
 
 #define BESIDE_MAX 99999u
@@ -47,8 +46,8 @@ static struct kept_name beside_name(const struct work *w)
 {
 	struct kept_name name;
 
-	snprintf(name.s, sizeof(name.s), ".%.*s.%s-%u", STEM_MAX, basename(w->file->path),
-		 w->file->needs_copy ? "later" : "replaced", w->beside);
+	snprintf(name.s, sizeof(name.s), ".%.*s.replaced-%u", STEM_MAX, basename(w->file->path),
+		 w->beside);
 	return name;
 }
 
@@ -146,30 +145,8 @@ static int write_regular(const struct put_back *p, const struct work *w, struct 
 	return new_file_set_rights(f, w->fd, 0);
 }
 
-static int pulse(const void *restore)
-{
-	return kept_pulse(restore);
-}
-
-static int copy_present(const struct put_back *p, struct work *w, int dir)
-{
-	struct stat st;
-	_cleanup_fd_ int found = kept_look_up(dir, basename(w->file->path), &st), from = -1;
-
-	if (found < 0 || !S_ISREG(st.st_mode) || file_inode(st.st_ino) != w->file->new_inode)
-		return found < 0 ? found : -ESTALE;
-	from = fd_reopen(found, O_RDONLY);
-	w->fd = from < 0 ? from : new_file_create(dir, &w->temporary);
-	if (w->fd < 0)
-		return w->fd;
-	return sparse_copy_part(from, &st, w->fd,
-				&(struct sparse_part){.pulse = pulse, .arg = p->restore});
-}
-
 static int prepare(const struct put_back *p, struct work *w, int dir, struct err *e)
 {
-	if (w->file->needs_copy)
-		return copy_present(p, w, dir);
 	if (!S_ISREG(w->file->mode))
 		return make_special(w, dir);
 	w->fd = open_hard_link(p, w);
@@ -213,17 +190,6 @@ static int link_present_beside(struct work *w, int dir)
 	if (old < 0 || file_inode(st.st_ino) != w->file->new_inode)
 		return old < 0 ? old : -ESTALE;
 	return link_beside(w, old, dir);
-}
-
-static int publish_copy(const struct put_back *p, struct work *w, int dir)
-{
-	const int r = link_beside(w, w->fd, dir);
-
-	w->has_name = r == 0;
-	if (r == 0)
-		kept_list_warn(p->restore->list, "the job may write over %.300s; its copy is %s",
-			       w->file->path, beside_name(w).s);
-	return r;
 }
 
 /* A journal that is newer than the checkpoint belongs to the database that is set aside. */
@@ -312,8 +278,6 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 
 	if (w->fd < 0)
 		return 0;
-	if (f->needs_copy)
-		return publish_copy(p, w, dir);
 	if (fstat(w->fd, &st) < 0)
 		return -errno;
 	if (f->action == KEPT_ROLL_BACK && kept_is_own_semaphore(f))
@@ -357,7 +321,7 @@ static int finish(struct work *w, int dir)
 
 static int return_inode(const struct put_back *p, struct work *w, int dir, struct err *e)
 {
-	if (!w->beside || w->file->needs_copy || !(w->file->uses & KEPT_OVERWRITES))
+	if (!w->beside || !(w->file->uses & KEPT_OVERWRITES))
 		return 0;
 	return sqlite_inode_return(p->restore, w->file, dir, beside_name(w).s, &w->beside_inode);
 }
@@ -375,9 +339,6 @@ static int for_each(struct put_back *p,
 
 		if (r == 0)
 			r = kept_pulse(p->restore);
-		if (r < 0 && w->file->needs_copy)
-			return err_set(e, r, "cannot keep a copy of %.300s: %s" KEPT_NO_COPY,
-				       w->file->path, strerror(-r));
 		if (r < 0)
 			return err_set(e, r, "cannot put back %s: %s", w->file->path,
 				       *why.text ? why.text : strerror(-r));
@@ -437,10 +398,7 @@ static void undo_names(struct put_back *p)
 		struct stat st;
 		int r;
 
-		if (dir >= 0 && w->file->needs_copy)
-			(void)unlinkat(dir, beside_name(w).s, 0);
-		if (dir < 0 || w->file->needs_copy ||
-		    fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+		if (dir < 0 || fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
 		    file_inode(st.st_ino) != w->file->new_inode)
 			continue;
 		if (S_ISREG(st.st_mode) && !kept_looks_unchanged(w->file, &st) &&
@@ -485,7 +443,7 @@ struct put_back *put_back_new(const struct kept_restore *restore, put_back_read_
 	p->read = read;
 	for (size_t i = 0; i < list->n_files; i++)
 		if (list->files[i]->action == KEPT_PUT_BACK ||
-		    list->files[i]->action == KEPT_ROLL_BACK || list->files[i]->needs_copy)
+		    list->files[i]->action == KEPT_ROLL_BACK)
 			p->work[p->count++] = (struct work){.file = list->files[i], .fd = -1};
 	return p;
 }

@@ -6,6 +6,5 @@
 #define KEPT_MISMATCH "may not match the job's memory"
 #define KEPT_PUTS_BACK "the restore puts back"
 #define KEPT_IF_OF_OTHERS "; remove what another program had made, such as a lock"
-#define KEPT_NO_COPY "; with --overwrite the job may write over it without a copy"
 
 #endif

@@ -176,9 +176,6 @@ static void report_plan(const Kept__File *f)
 		verify_report_add(&report, "files", false, "%s would be rolled back", f->path);
 	else if (f->remark)
 		verify_report_add(&report, "files", f->action == KEPT_REFUSE, "%s", f->remark);
-	if (f->needs_copy)
-		verify_report_add(&report, "files", false,
-				  "the job may write over %s, so a copy would be kept", f->path);
 }
 
 static int check_kept(const struct series *series, struct member *m, bool keeps_output)
@@ -203,9 +200,9 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 	return r;
 }
 
-static void report_later_write(const char *text)
+static void report_later_write(const char *text, bool is_obstacle)
 {
-	verify_report_add(&report, "files", false, "%s", text);
+	verify_report_add(&report, "files", is_obstacle, "%s", text);
 }
 
 /* Names the files as the restored job would. It would write at their ends. */
@@ -226,7 +223,6 @@ static void preview_later_writes(const struct member *m)
 			witness_add_file(&ask, &file);
 		kept_name_for_witness(f, &further);
 	}
-	witness_pack_file(&further, &(struct witness_file){WITNESS_RESTORES, 0, request->path});
 	preview_ask(m->file.head.fields, &ask, &further, report_later_write);
 	free(further.data);
 }

@@ -97,7 +97,7 @@ bool preview_is_pipe_open(dev_t dev, ino_t inode)
 }
 
 void preview_ask(const Mosix__CheckpointHead *head, struct witness_request *m,
-		 const struct packer *further, void (*say)(const char *text))
+		 const struct packer *further, void (*say)(const char *text, bool is_obstacle))
 {
 	_cleanup_fd_ int file = -1;
 	struct unpacker lines;
@@ -114,9 +114,10 @@ void preview_ask(const Mosix__CheckpointHead *head, struct witness_request *m,
 	if (file < 0 || unix_send_fd(child, m, sizeof(*m), file, 0) < 0 ||
 	    recv(child, m, sizeof(*m), 0) != sizeof(*m)) {
 		say("mosix-mfsd does not answer, so nothing would be cut from the job's files; see "
-		    "mosixctl check");
+		    "mosixctl check",
+		    false);
 		return;
 	}
 	for (lines = witness_data(m); (line = witness_next_line(&lines));)
-		say(line);
+		say(line, m->error && !lines.len);
 }

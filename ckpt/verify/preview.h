@@ -16,6 +16,6 @@ bool preview_is_pipe_open(dev_t dev, ino_t inode);
  * @further is as for witness_ask().
  */
 void preview_ask(const Mosix__CheckpointHead *head, struct witness_request *m,
-		 const struct packer *further, void (*say)(const char *text));
+		 const struct packer *further, void (*say)(const char *text, bool is_obstacle));
 
 #endif

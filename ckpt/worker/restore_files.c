@@ -289,7 +289,7 @@ void destination_answer_store(struct destination *d, bool is_restored)
 
 	if (!d->checkpoint || !d->images_complete)
 		return;
-	if (xfer_write_end(d->net, is_restored ? NULL : &d->err, STORE_END_MS) == 0)
+	if (xfer_write_end(d->net, is_restored ? NULL : &d->err, STORE_END_MS) == 0 && !is_restored)
 		(void)fd_wait(stream_fd(d->net), POLLIN, STORE_END_MS);
 	/* The restore has heeded the first warning: see source_warn_of_numbers(). */
 	for (size_t i = has_warned; is_restored && d->kept && i < d->kept->n_warnings; i++)

@@ -13,16 +13,15 @@
 #include "common/fd.h"
 
 #define PIECE_BYTES (1 << 20)
-#define PULSE_PIECES 16
 
-static int copy_data(int from, off_t size, int to, const struct sparse_part *part)
+static int copy_data(int from, off_t size, int to, off_t start)
 {
 	_cleanup_free_ char *piece = malloc(PIECE_BYTES);
-	off_t at = part->start, hole = 0;
+	off_t at = start, hole = 0;
 
 	if (!piece)
 		return -ENOMEM;
-	for (unsigned int count = 1; at < size; count++) {
+	while (at < size) {
 		ssize_t n;
 		int r;
 
@@ -35,9 +34,7 @@ static int copy_data(int from, off_t size, int to, const struct sparse_part *par
 		n = pread(from, piece, (size_t)MIN(hole - at, PIECE_BYTES), at);
 		if (n <= 0)
 			return n < 0 ? -errno : 0;
-		r = fd_pwrite_full(to, piece, (size_t)n, (uint64_t)(at - part->start));
-		if (r == 0 && part->pulse && count % PULSE_PIECES == 0)
-			r = fdatasync(to) < 0 ? -errno : part->pulse(part->arg);
+		r = fd_pwrite_full(to, piece, (size_t)n, (uint64_t)(at - start));
 		if (r < 0)
 			return r;
 		at += n;
@@ -45,15 +42,15 @@ static int copy_data(int from, off_t size, int to, const struct sparse_part *par
 	return 0;
 }
 
-int sparse_copy_part(int from, const struct stat *st, int to, const struct sparse_part *part)
+int sparse_copy_part(int from, const struct stat *st, int to, off_t start)
 {
 	const struct timespec times[2] = {st->st_atim, st->st_mtim};
-	const bool is_done = from < 0 || (!part->start && ioctl(to, FICLONE, from) == 0);
-	const int r = is_done ? 0 : copy_data(from, st->st_size, to, part);
+	const bool is_done = from < 0 || (!start && ioctl(to, FICLONE, from) == 0);
+	const int r = is_done ? 0 : copy_data(from, st->st_size, to, start);
 
 	if (r < 0)
 		return r;
-	if (ftruncate(to, MAX(st->st_size - part->start, 0)) < 0 || fsync(to) < 0)
+	if (ftruncate(to, MAX(st->st_size - start, 0)) < 0 || fsync(to) < 0)
 		return -errno;
 	(void)futimens(to, times);
 	return 0;
@@ -61,5 +58,5 @@ int sparse_copy_part(int from, const struct stat *st, int to, const struct spars
 
 int sparse_copy(int from, const struct stat *st, int to)
 {
-	return sparse_copy_part(from, st, to, &(struct sparse_part){0});
+	return sparse_copy_part(from, st, to, 0);
 }

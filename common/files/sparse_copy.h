@@ -10,14 +10,7 @@
  * negative. Returns 0 when the file system has stored them, or a negative errno.
  */
 int sparse_copy(int from, const struct stat *st, int to);
-
-struct sparse_part {
-	off_t start; /* the bytes before it are left out */
-	/* Is called now and then; may be NULL. A negative errno ends the copy. */
-	int (*pulse)(const void *arg);
-	const void *arg;
-};
-
-int sparse_copy_part(int from, const struct stat *st, int to, const struct sparse_part *part);
+/* Leaves out the bytes before @start. */
+int sparse_copy_part(int from, const struct stat *st, int to, off_t start);
 
 #endif

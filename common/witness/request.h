@@ -43,8 +43,7 @@ enum witness_use {
 	WITNESS_STREAM,  /* the deputy has it open */
 	WITNESS_WORKS_IN,
 	/* These come in WITNESS_LIST. */
-	WITNESS_RESTORES,   /* the checkpoint */
-	WITNESS_MAY_WRITE,  /* it has made that closed file, which differs from the offset on */
+	WITNESS_MAY_WRITE,  /* that file differs from the offset on */
 	WITNESS_COMES_BACK, /* the restore puts it back or rolls it back */
 };
 

@@ -252,6 +252,23 @@ lost_group() {
 }
 try "a restore is refused if the user has left one of the job's groups" lost_group
 
+goes_on_saving() {
+	local latest
+	new_directory
+	job=$(here mosix-run -d --checkpoint-every 1 --checkpoint-file saved --keep 9 sleep 1000)
+	wait_for 30 here test -e saved.2
+	kill_job
+	latest=$(here readlink saved)
+	restore saved.1
+	wait_for 30 here test -e "mosix-$job.ckpt"
+	kill_job
+	assert_eq "$(here readlink saved)" "$latest"
+	restore saved
+	wait_for 30 here test -e "saved.$((${latest#*.} + 2))" -a -e saved.1
+	kill_job
+}
+try "a restored job goes on saving, in its series only if it comes from the latest checkpoint" goes_on_saving
+
 overwritten_program() {
 	new_directory
 	here cp /usr/bin/sleep program
@@ -259,7 +276,8 @@ overwritten_program() {
 	save
 	kill_job
 	here cp /usr/bin/yes program
-	refused 'program has bad (size|build-ID)' restore saved
+	refused 'program has changed' restore saved
+	refused 'program has bad (size|build-ID)' restore saved --overwrite
 }
 try "a job whose program was overwritten is not restored without a copy of that" overwritten_program
 

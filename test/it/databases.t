@@ -117,18 +117,18 @@ rolled_back() {
 }
 try "... also with --roll-back, after the job has closed the database" rolled_back
 
-brought_back() { # CODE
+brought_back() { # CODE [OPTION]
 	start '-n n1' 'import fcntl; file = open("results", "w+b", 0); fcntl.lockf(file, fcntl.LOCK_EX, 1); file.write(b"1")' \
 		"print(os.pread(file.fileno(), 9, 0)); file.seek(0); file.write(b'2'); $1"
 	wait_for 60 here mosixctl checkpoint "$job" saved
 	ends_with 1 "b'1'"
-	here mosixctl checkpoint --verify --roll-back saved
-	assert_eq "$(here mosix-run --roll-back --restore saved 2>"$test_tmp/said")" "b'1'"
+	[ $# = 2 ] || here mosixctl checkpoint --verify --roll-back saved
+	assert_eq "$(here mosix-run --roll-back "${@:2}" --restore saved 2>"$test_tmp/said")" "b'1'"
 	assert_match "$(<"$test_tmp/said")" "$warning"
 }
 try "a restore that rolls another locked file back only warns" brought_back pass
 # The second name keeps the file system from giving the new file the old number.
-try "... and so does one that puts it back" brought_back 'os.link("results", "old"); os.remove("results")'
+try "... and so does one that puts it back" brought_back 'os.link("results", "old"); os.remove("results")' --overwrite
 
 second_is_replaced() {
 	start '-n n1' 'import fcntl; files = [open(name, "w+b", 0) for name in ("scratch", "results")]

@@ -152,7 +152,7 @@ restored_memory() {
 	adds_up_to 7
 	adds_up_to 14
 	kill_job
-	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" 'shared memory /dev/shm/block has changed.*--roll-back'
+	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" '/dev/shm/block has changed.*--roll-back'
 	job=$(here mosix-run -d --restore saved --roll-back)
 	adds_up_to 7
 	assert_eq "$(here grep -v ^mosix-run: out | xargs)" '0 7'
@@ -190,7 +190,7 @@ semaphore() {
 	wait_for 20 here mosixctl checkpoint "$job" saved
 	adds_up_to 'True kept'
 	kill_job
-	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" 'shared memory .* has changed'
+	assert_match "$(fails here mosix-run -d --restore saved 2>&1)" '/dev/shm/.* has changed'
 	job=$(here mosix-run -d --restore saved --roll-back)
 	adds_up_to 'True kept'
 	fails here grep False out

@@ -284,7 +284,7 @@ same_output_refused() { # OPTION MESSAGE
 	assert_match "$(script <<-SH
 		mosix-run -n n2 $1 sh -c "echo a; \$waits; echo b" >first &
 		await ready; save \$! saved; : >go; wait \$!
-		for n in n1 n2; do mosix-run -n \$n --restore saved --same-output >first || echo \$? \$(wc -c <first); done
+		for n in n1 n2; do mosix-run -n \$n --restore saved --same-output --overwrite >first || echo \$? \$(wc -c <first); done
 	SH
 	)" "$2.*125 0.*$2.*125 0$"
 }

@@ -103,11 +103,11 @@ rolled_back() { # NODE
 	start_counter count -n "$1"
 	save
 	run_out
-	restore saved -n "$1"
-	said 'count has changed since the checkpoint.*--roll-back'
+	refused 'count has changed since the checkpoint.*--roll-back.*--overwrite' saved -n "$1"
+	restore saved --overwrite -n "$1"
+	said 'count has changed since the checkpoint'
 	run_out
 	has count 3
-	has .count.later-1 2
 	restore saved --roll-back -n "$1"
 	said 'count is rolled back; its later contents are in .count.replaced-1'
 	run_out
@@ -117,7 +117,7 @@ rolled_back() { # NODE
 	refused 'count was replaced by another file.*move it away or use --roll-back' saved -n "$1"
 	has count newer
 }
-try "a file that was changed in place causes a warning, or is rolled back" rolled_back n1
+try "a file that was changed in place is refused, or rolled back" rolled_back n1
 
 # A further write to a page that is dirty already changes none of the file's times.
 equal_times() {
@@ -136,7 +136,7 @@ for digit in open(os.open("digits", os.O_RDWR), "rb"):
 	save
 	kill_job
 	put 3
-	restore saved -n n1
+	restore saved --overwrite -n n1
 	said 'large has changed since the checkpoint'
 	said 'small has changed since the checkpoint'
 	kill_job
@@ -155,9 +155,7 @@ equal_times_beyond_limit() {
 	save
 	kill_job
 	here sh -c 'echo 3 >input; touch -r other input'
-	restore saved -n n1
-	said 'input has changed since the checkpoint'
-	kill_job
+	refused 'input has changed since the checkpoint' saved -n n1
 	here mv other input
 	refused 'input was replaced by another file.*--overwrite' saved -n n1
 	restore saved -n n1 --overwrite
@@ -208,7 +206,7 @@ database() { # JOURNAL-MODE NODE
 	save
 	run_out
 	before=$(contents .)
-	refused 'could damage the newer database db; --roll-back' saved
+	refused '/db has changed since the checkpoint; --roll-back' saved
 	assert_eq "$(contents .)" "$before"
 	before=$(here sh -c 'cksum <db')
 	restore saved --roll-back -n "$2"
@@ -751,9 +749,7 @@ os.setxattr("file", "system.posix_acl_access", b"\2\0\0\0" + b"".join(struct.pac
 	assert_eq "$(here python3 -c "$acl")" "$before" ACL
 	fails here flock -n file true
 	run_out
-	restore saved
-	said 'file has changed since the checkpoint'
-	run_out
+	refused 'file has changed since the checkpoint' saved
 }
 try "a file comes back with its ACL and lock, and a second restore knows it" locks_and_acl
 
@@ -814,51 +810,35 @@ try "a parked job outlives an upgrade of its library" parked n1
 try "also away from home" parked n2
 
 output_matches() { [[ $(here cat out) =~ $1 ]]; }
-recovered() { # COUNT OUTPUT OPTION...
+# recover BEFORE AFTER OPTION...: the job is lost when it has done AFTER
+recover() {
 	new_directory
-	start 'echo 1 >count; exec 3<>count 4>scratch; echo a >&4' \
-		'echo $(($(cat count) + 1)) >&3; mv scratch result; until [ -e end ]; do sleep 0.2; done' \
+	start "$1" "$2"'; : >result; until [ -e end ]; do sleep 0.2; done' \
 		-n n2 --checkpoint-every 1h --checkpoint-file saved -o out --recover "${@:3}"
 	save
 	here touch go
-	wait_for 30 here rm result
+	wait_for 30 here test -e result
 	lose_guests n2
-	wait_for 60 here test -e result
 	here touch end
+}
+counts=('echo 1 >count; exec 3<>count 4>scratch; echo a >&4' 'echo $(($(cat count) + 1)) >&3; cat scratch >copy; rm scratch')
+replaces='echo $(($(cat state) + 1)) >new; mv new state'
+recovered() { # FILE OUTPUT ARGUMENT...
+	recover "${@:3}"
 	run_out
-	has count "$1"
+	has "$1" 2
 	wait_for 30 output_matches "$2"
-	has result a
 }
-try "--recover puts back and rolls back too" recovered 2 'count is rolled back.*puts back [^ ]*/scratch' --roll-back
-try "without --roll-back it warns in the job's output" recovered 3 'count has changed since the checkpoint'
-
-# recover_replaced BEFORE: after its checkpoint the job replaces the file "state", and is lost
-recover_replaced() {
-	new_directory
-	start "echo 1 >state; $1" 'echo $(($(cat state) + 1)) >new; mv new state; echo 2 1<>then; : >result
-		until [ -e end ]; do sleep 0.2; done' -n n2 --checkpoint-every 1h --checkpoint-file saved -o out --recover
-	save
-	here touch go
-	wait_for 30 here rm result
-	lose_guests n2
-	wait_for 60 here test -e result
-	here touch end
-	run_out
+not_recovered() { # FILE REASON ARGUMENT...
+	recover "${@:3}"
+	assert_match "$(fails here mosixctl wait "$job" 2>&1)" "recovery failed: .*$1 $2.*--overwrite"
+	has "$1" 2
 }
-replaced_open() {
-	recover_replaced 'echo 1 >then; exec 3<>state 4<>then'
-	has state 2
-	has .state.replaced-1 2
-	wait_for 30 output_matches 'state is rolled back.*in .state.replaced-1.*then has changed'
-}
-try "--recover sets aside the file by which the job has replaced an open one" replaced_open
-replaced_closed() {
-	recover_replaced :
-	has state 3
-	wait_for 30 output_matches 'state was replaced by another file'
-}
-try "it warns if the job has replaced a closed one" replaced_closed
+try "--recover puts back and rolls back too" recovered count 'count is rolled back.*puts back [^ ]*/scratch' "${counts[@]}" --roll-back
+try "without --roll-back it fails" not_recovered count 'has changed' "${counts[@]}"
+try "--recover sets aside the file by which the job has replaced an open one" \
+	recovered state 'state is rolled back.*in .state.replaced-1' 'echo 1 >state; exec 3<>state' "$replaces"
+try "it fails if the job has replaced a closed one" not_recovered state 'was replaced' 'echo 1 >state' "$replaces"
 
 replaced_database() {
 	local file
@@ -881,7 +861,7 @@ crowded() {
 		'echo 2 | tee dir/*; rm last; mkdir last'
 	save
 	run_out
-	restore saved --roll-back
+	restore saved --roll-back --overwrite
 	said "further files have changed.*last has changed since the checkpoint, and cannot be rolled back"
 	kill_job
 }

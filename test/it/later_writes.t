@@ -12,7 +12,8 @@ unbalanced
 needs_fail_points
 
 # script [ARGUMENT...]: runs the bash script on standard input as alice, in the step's directory, and prints all its
-# output but the account of a restore. A job stops at "gate N" until "pass N". The gates lie where the tracker does not look.
+# output but the account of a restore. "refused" prints CHANGED unless its restore fails and changes no file.
+# A job stops at "gate N" until "pass N". The gates lie where the tracker does not look.
 script() {
 	lab sh -u alice n1 timeout 250 bash -ec 'mkdir -p "$1"; cd "$1"; export gates=/run/lock/${1##*/}; shift
 		gate() { : >"$gates.at$1"; until [ -e "$gates.go$1" ]; do sleep 0.1; done; }
@@ -24,6 +25,8 @@ script() {
 		move() { until mosixctl migrate "$@" >/dev/null 2>&1; do kill -0 "$1"; done; }
 		end() { { mosixctl kill -KILL "$1" >/dev/null; wait "$1" || true; } 2>/dev/null; }
 		go_beyond() { await 1; save "$1" saved; pass 1; await 2; }
+		state() { find "${top:-.}" ! -name "saved*" \( -type f -exec cksum {} + -o -print \) | sort; }
+		refused() { local before; before=$(state); ! mosix-run "$@" 2>&1 && [ "$(state)" = "$before" ] || echo CHANGED; }
 		show() { for f; do echo "$f:" $(tr "\0" 0 <"$f" | sed "/: the job has appended to /d"); done; }
 		eval "$0"' "$(cat)" "$(directory)" "$@" 2>&1 </dev/null |
 		sed -E "s,$(directory)/,,g; /^mosix.*; the restore (moves|renames|copies) /d"
@@ -60,33 +63,32 @@ account() {
 		sleep 0.1 # The files must be older than the job, or they count as its scratch files.
 		job=$(mosix-run -d -n n1 -o out bash -c 'exec 3>>log 4<tmp; gate 1; echo 2 >&3; echo 2 >new; rm in tmp; gate 2')
 		go_beyond "$job"; pass 2; mosixctl wait "$job"
-		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | grep -oE '(appended to|removed|write over) [^ ]*' | xargs
-		job=$(mosix-run -d -n n2 --restore saved 2>/dev/null); mosixctl wait "$job" &>/dev/null || true
-		until grep -q 'write over' out; do sleep 0.1; done
-		grep -oE '(appended to|removed|write over|puts back) [^ ]*' out | xargs
+		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | grep -oE '(appended to|created|obstacle: the job has removed) [^ ]*' | xargs
+		refused -d -n n2 --restore saved | grep -oE 'removed.*|puts back|CHANGED'
+		job=$(mosix-run -d -n n2 --restore saved --roll-back --overwrite 2>/dev/null); mosixctl wait "$job" &>/dev/null || true
+		until grep -q removed out; do sleep 0.1; done
+		grep -oE '(appended to|created|removed|puts back) [^ ]*' out | xargs
 		mosixctl explain "$job" | tr -s '\n ' ' ' | grep -o 'appended to [^ ]*'
-		cat ".mosix-later-1$PWD/new~"
 	SH
-	)" "appended to log removed in write over new;
-puts back tmp appended to log removed in write over new;
-appended to log
-2"
+	)" "obstacle: the job has removed in appended to log created new
+removed in since the checkpoint; --overwrite goes on with the files as they are
+puts back tmp appended to log created new removed in
+appended to log"
 }
-try "--verify, a detached job's output and explain give the account of a restore" account
+try "a refusal takes back what it has put back; --verify, a detached job's output and explain give the account" account
 
-no_room_for_copy() {
-	lab sh n1 mount -m -t tmpfs -o "size=20m,uid=$(lab sh n1 id -u alice)" small "$(directory)"
-	on_exit "lab sh n1 umount -l $(directory) 2>/dev/null"
-	assert_match "$(script <<-'SH'
-		mosix-run -n n1 bash -c 'gate 1; head -c 11M /dev/urandom >big; gate 2' &
-		go_beyond $!; end $!; pass 2
-		mosix-run -n n1 --restore saved || ls -A
-		mosix-run -n n1 --overwrite --restore saved 2>/dev/null; echo done
+inbox() {
+	assert_eq "$(script <<-'SH'
+		mkdir in done; for n in 1 2 3; do echo $n >in/$n; done; sleep 0.1 # see above
+		mosix-run -n n1 bash -c 'while n=$(ls in | head -n 1); [ -n "$n" ]; do cat in/$n >>results; mv in/$n done; gate $n; done' &
+		go_beyond $!; end $!; pass 2; pass 3
+		refused --restore saved | grep -oE '/2|CHANGED'
+		refused --restore saved --roll-back | grep -oE '/2|CHANGED'
+		mosix-run --restore saved --overwrite 2>&1 | grep -o 'written to .*stays'; show results
 	SH
-	)" $'--overwrite needs no copy.*No space left[^\n]*\nbig\nsaved\ndone$'
-	lab sh n1 umount -l "$(directory)"
+	)" $'/2\n/2\nwritten to results since the checkpoint, and that stays\nresults: 1 2 3'
 }
-try "without room for a copy the restore is refused, and --overwrite goes on" no_room_for_copy
+try "no result is cut off if its input stays filed away, and --overwrite undoes nothing then" inbox
 
 # The write tracker looks for the new file's directory on all local disks, while writes through /mfs wait.
 disk_below_dead_server() {
@@ -111,7 +113,7 @@ disk_below_dead_server() {
 	wait_for 20 lab sh n1 grep -qx 50 "$(directory)/other"
 	lab sh n1 systemctl kill -s CONT far
 	script "$job" <<<'pass 2; mosixctl wait "$1"'
-	assert_eq "$(script <<<'mosix-run -n n2 --roll-back --restore saved; show .unseen/.new.later-1')" ".unseen/.new.later-1: 1"
+	assert_eq "$(script <<<'mosix-run -n n2 --restore saved; show .unseen/.new.later-1')" ".unseen/.new.later-1: 1"
 }
 try "a local disk below a dead file server holds up no write through /mfs" disk_below_dead_server
 
@@ -121,12 +123,11 @@ not_own() {
 	assert_match "$(script <<-'SH'
 		mosix-run -L -n n1 bash -c 'exec 3>>bobs; for g in 1 2; do echo $g >&3; gate $g; done' &
 		go_beyond $!; end $!; pass 2
-		mosix-run -n n1 --restore saved
-		show bobs
+		refused -n n1 --restore saved
 	SH
-	)" 'bobs.*bobs: 1 2 2$'
+	)" 'bobs.*as they are$'
 }
-! campaign || try "another user's file is not cut, and the user is told" not_own
+! campaign || try "another user's file is not cut" not_own
 
 others() { # NODE
 	assert_eq "$(script "$@" <<-'SH'
@@ -135,7 +136,8 @@ others() { # NODE
 		go_beyond $!
 		/bin/echo other >>by-shell; mosix-run -n "$1" sh -c 'echo other >>by-job'
 		end $!; pass 2
-		mosix-run --restore saved 2>&1 | grep -o 'another program .* since'
+		refused --restore saved | grep -o 'another program .* since\|CHANGED'
+		mosix-run --restore saved --roll-back --overwrite 2>/dev/null
 		show by-shell by-job own
 	SH
 	)" "another program may have written to by-shell, by-job since
@@ -156,9 +158,10 @@ held() {
 			sleep 1000 2>&1 &
 			mosix-run -L -n n1 bash -c 'for g in 1 2; do echo $g | tee -a held by-thread read; gate $g; done' &
 			go_beyond $!; end $!; pass 2
-			mosix-run -n n1 --restore saved 2>$gates.said
+			refused -n n1 --restore saved >$gates.said
+			mosix-run -n n1 --restore saved --roll-back --overwrite 2>/dev/null
 		} >out
-		grep -o 'another program has .* open' $gates.said | grep -o held
+		grep -o 'another program has .* open\|CHANGED' $gates.said | grep -o 'held\|CHANGED'
 		show held by-thread read out; echo .*.later-*
 	SH
 	)" "held
@@ -166,7 +169,7 @@ held: 1 2 2
 by-thread: 1 2 2
 read: 1 2
 out: 1 2
-.by-thread.later-1 .held.later-1 .out.later-1 .read.later-1"
+.out.later-1 .read.later-1"
 }
 try "a file that another program has open for writing is not cut, but the shell's own output is" held
 
@@ -176,31 +179,28 @@ created() { # NODE
 			mkdir -p both; ln -s step2 link; [ -e x.o ] || { echo half; gate 2; echo rest; } >x.o' &
 		go_beyond $!; end $!; pass 2
 		echo mine | tee mine >both/mine
-		mosix-run --restore saved 2>&1 | grep -o 'has created .* since\|File exists' | sort -fu
-		mosix-run -n "$1" --roll-back --restore saved 2>&1 | grep -o 'written to .* since'
-		show x.o .x.o.later-1 link/a .step2.later-1/a mine both/mine
+		refused --restore saved | grep -o 'written to .* since\|CHANGED'
+		rm -r both; mosix-run -n "$1" --restore saved
+		show x.o .x.o.later-1 link/a .step2.later-1/a mine
 	SH
-	)" "File exists
-has created step2, link, x.o since
-written to both since
+	)" "written to both since
 x.o: half rest
 .x.o.later-1: half
 link/a: a
 .step2.later-1/a: a
-mine: mine
-both/mine: mine"
+mine: mine"
 }
-try "new files are named in a warning, and set aside with --roll-back" created n1
+try "new files are set aside, unless somebody else's lie among them" created n1
 
 # ---------------------------------------------------------------- newer bytes
 
 # keeps NODE PATTERN: runs a script that leaves "NOTE" where the restored job will write, and restores "saved". The
-# restore must say PATTERN, and all notes must survive.
+# restore must be refused, and then say PATTERN with --overwrite.
 keeps() {
 	assert_match "$(script "$1" < <(echo 'node=$1 top=$PWD; run() { mosix-run -L -n "$node" bash -c "$1" & await 1; }'
 		cat
-		echo 'notes() { grep -r NOTE "$top" --exclude "saved*" | wc -l; }; before=$(notes)
-		mosix-run -n "$node" --restore saved 2>&1 | sed "s/; the restore.*//"; [ "$(notes)" -ge $before ] && echo kept'))" "$2.*kept\$"
+		echo 'refused -n "$node" --restore saved | grep -o "as they are$\|CHANGED"
+		mosix-run -n "$node" --restore saved --overwrite 2>&1'))" $'^as they are\nmosix.*'"$2"
 }
 
 replaced_output() {
@@ -341,17 +341,6 @@ corrected() { # NODE COMMAND
 	SH
 }
 
-aside_in_cleared() {
-	assert_eq "$(script "$1" <<-'SH'
-		mosix-run -L -n "$1" bash -c 'gate 1; rm -rf out; mkdir out; cat run >out/a' &
-		await 1; save $! saved; echo first >run; pass 1; wait $!
-		echo mine >out/plot; echo second >run
-		mosix-run -n "$1" --restore saved --roll-back 2>/dev/null
-		cat out/a ".mosix-later-1$PWD"/out/*
-	SH
-	)" $'second\nfirst\nmine'
-}
-
 renamed_by() { # NODE CLASS
 	keeps "$1" 'write over.* result1' <<-SH
 		cat >rename.py <<-'PY'
@@ -363,17 +352,6 @@ renamed_by() { # NODE CLASS
 		run 'gate 1; python3 rename.py; gate 2'; save \$! saved; pass 1; await 2; save \$! saved-later; pass 2; wait \$!
 		for f in result?; do echo NOTE >>\$f; done
 	SH
-}
-
-saved_in_cleared() {
-	assert_eq "$(script "$1" <<-'SH'
-		mosix-run -L -n "$1" bash -c 'gate 1; echo 1 >table; rm -rf out; mkdir out' &
-		await 1; save $! saved; pass 1; wait $!
-		echo mine >table; mv saved out
-		mosix-run -n "$1" --restore out/saved 2>/dev/null
-		cat ".mosix-later-1$PWD/table~"
-	SH
-	)" mine
 }
 
 only_opened() {
@@ -407,16 +385,8 @@ taken_back() {
 	SH
 }
 
-no_place() {
-	keeps "$1" 'write over results/out' <<-'SH'
-		mkdir work results; cd work
-		run 'gate 1; echo 1 >../results/out'; save $! saved; pass 1; wait $!
-		echo NOTE >../results/out; chmod a-w .
-	SH
-}
-
 for node in n1 $(! campaign || echo n2); do
-	try "on $node, a restore keeps an output that the job has replaced" replaced_output "$node"
+	try "on $node, a restore is refused for an output that the job has replaced" replaced_output "$node"
 	try "a file whose directory was moved just after the job wrote it" moved_at_once "$node"
 	try "one that the job has changed through a mapping" mapped "$node"
 	campaign || continue
@@ -424,7 +394,6 @@ for node in n1 $(! campaign || echo n2); do
 	try "one that is now a link" link_left "$node" 'mv results/summary big; ln -s ../big/summary results'
 	try "one that is older than the job" old_output "$node"
 	try "one that its user has taken back after --roll-back" taken_back "$node"
-	try "one that lies in the only writable directory" no_place "$node"
 	try "one that the job wrote only before its first checkpoint" computed_name "$node"
 	try "one that has taken a name before a later checkpoint" moved_before_next "$node" 'mv results/out first'
 	try "or whose directory has" moved_before_next "$node" 'mv results first; mkdir results'
@@ -440,18 +409,16 @@ for node in n1 $(! campaign || echo n2); do
 	try "or that its user has moved away and back" away_and_back "$node"
 	try "a correction in the middle of a long table" corrected "$node" :
 	try "also if the job had it open" corrected "$node" 'exec 3>>table'
-	try "what --roll-back sets aside in a directory that the job clears" aside_in_cleared "$node"
 	try "results that short-lived threads have renamed" renamed_by "$node" threading.Thread
 	try "or short-lived processes" renamed_by "$node" multiprocessing.Process
-	try "also if the checkpoint lies in a directory that the job clears" saved_in_cleared "$node"
 	try "600 scratch files" many_closed "$node"
 	try "and the job's files after the restore of an older checkpoint" forgotten_checkpoint "$node"
-	try "it tells of an input that a short-lived thread has removed" removed_by_thread "$node"
-	try "of one that the job has edited and removed" consumed "$node" todo/input 'sed -i p ../todo/input; rm ../todo/input'
+	try "an input that a short-lived thread has removed" removed_by_thread "$node"
+	try "one that the job has edited and removed" consumed "$node" todo/input 'sed -i p ../todo/input; rm ../todo/input'
 	try "or has removed in a directory of its own" consumed "$node" work/own/input 'mkdir own; mv ../todo/input own; rm -r own'
-	try "but not of a file that the job has only opened" only_opened "$node"
+	try "but not for a file that the job has only opened" only_opened "$node"
 done
-! campaign || try "nor of another job's output in the same directory" neighbours
+! campaign || try "nor for another job's output in the same directory" neighbours
 ! campaign || try "so are new files of a job that is away" created n2
 
 busy() { # NODE OPTION
@@ -486,7 +453,7 @@ warned() {
 		echo old >in
 		mosix-run -n n1 bash -c 'exec 3<in; for g in 1 2; do echo $g; gate $g; done' >out 2>&1 &
 		go_beyond $!; end $!; pass 2; echo new >in
-		mosix-run -n n1 --restore saved >>out 2>&1
+		mosix-run -n n1 --restore saved --roll-back >>out 2>&1
 		grep -c 'in has changed' out; sed -i /^mosix/d out; show out
 	SH
 	)" $'1\nout: 1 2'
@@ -507,7 +474,7 @@ built() { # NODE
 		printf 'all: a.o b.o c.o\n\tcat $^ >$@\n%%.o: first\n\t{ echo $*; gate 2; echo end; } >$@\nfirst:\n\tgate 1; : >$@\n' >Makefile
 		mosix-run -L -n "$1" make -rs -j3 SHELL=bash &
 		go_beyond $!; end $!; pass 2
-		mosix-run --roll-back --restore saved; show all
+		mosix-run --restore saved; show all
 	SH
 	)" "all: a end b end c end"
 }
@@ -535,7 +502,7 @@ rights() {
 		mosix-run -n n1 bash -c 'gate 1; [ -e $gates.at2 ] || echo 2 | tee -a locked >>swapped; gate 2' &
 		go_beyond $!; chmod a-w locked; end $!; pass 2
 		echo 2 >>target; ln -sf target swapped
-		mosix-run --restore saved 2>&1 | grep -o 'no permission.* since'
+		mosix-run --restore saved --roll-back --overwrite 2>&1 | grep -o 'no permission.* since'
 		show locked target
 	SH
 	)" $'no permission to undo what the job has written to locked since\nlocked: 1 2\ntarget: 1 2'
@@ -556,18 +523,18 @@ failed_save() {
 
 left_alone() {
 	assert_eq "$(script <<-'SH'
-		echo a | tee rewritten edited >afterwards
+		echo a | tee rewritten edited >afterwards; sleep 0.1 # see above
 		mosix-run -n n1 bash -c 'echo 1; gate 1; echo 2; [ ! -e $gates.at2 ] || exit 0
 			echo longer >rewritten; sed -i s/a/b/ edited; echo 2 >>afterwards; gate 2' >out &
 		go_beyond $!
-		mosix-run --restore saved 2>&1 | grep -o 'still runs.*;'
+		refused --restore saved | grep -o 'still runs.*;\|CHANGED'
 		end $!; show afterwards
 	SH
-	)" $'still runs, so nothing is undone in afterwards;\nafterwards: a 2'
+	)" $'still runs, and has written to afterwards;\nafterwards: a 2'
 	wait_for 30 watches_nothing
 	assert_eq "$(script <<-'SH'
 		echo other >>afterwards
-		mosix-run --restore saved 2>&1 | grep -o 'written to .* since\|changes to .* since'
+		mosix-run --restore saved --roll-back --overwrite 2>&1 | grep -o 'written to .* since\|changes to .* since'
 		show out rewritten edited afterwards
 	SH
 	)" "written to afterwards since
@@ -598,10 +565,10 @@ moved_in() {
 	fail_at ckpt.pre-resume pause
 	lab sh n1 timeout 250 bash -c 'until [ -e $0.reached ]; do sleep 0.05; done
 		mv "$1/other" "$1/result"; rm $0 $0.reached' /run/mosix-fail/ckpt.pre-resume "$(directory)" &
-	assert_match "$(script <<<'mosix-run -n n1 --restore saved; cat ".mosix-later-1$PWD/result~"')" 'precious$'
+	assert_match "$(script <<<'mosix-run -n n1 --restore saved || cat result')" $'taken the place.*\nprecious$'
 	wait $!
 }
-try "a file that somebody moves in during the restore is copied" moved_in
+try "a file that somebody moves in during the restore counts too" moved_in
 
 failed_restore() {
 	lab sh n1 mount -m -t tmpfs -o "size=800k,uid=$(lab sh n1 id -u alice)" small "$(directory)"
@@ -627,10 +594,9 @@ backdated() {
 	wait_for 30 watches_nothing
 	assert_eq "$(script <<-'SH'
 		echo other >>log; touch -d yesterday log
-		mosixctl wait "$(mosix-run -d --restore saved 2>/dev/null)" 2>$gates.said; grep -o 'written to .* since' $gates.said
-		sed -i /^mosix/d out; show out log
+		refused -d --restore saved | grep -o 'written to .* since\|CHANGED'
 	SH
-	)" $'written to log since\nout: 1 2\nlog: 1 2 other 2'
+	)" 'written to log since'
 }
 
 raced() {
@@ -679,10 +645,9 @@ long_search() {
 	assert_match "$(script <<-'SH'
 		mosix-run -n n1 bash -c 'exec 3>>log; for g in 1 2; do echo $g >&3; gate $g; done' &
 		go_beyond $!; end $!; pass 2
-		mosix-run -n n1 --restore saved
-		show log
+		refused -n n1 --restore saved
 	SH
-	)" 'nothing is undone.*log: 1 2 2$'
+	)" 'written to log.*as they are$'
 }
 
 unwatched() {
@@ -691,10 +656,10 @@ unwatched() {
 	assert_eq "$(script <<-'SH'
 		mosix-run -n n1 bash -c 'exec 3>>log; for g in 1 2; do echo $g >&3; gate $g; done' &
 		await 1; save $! "$PWD.saved"; pass 1; await 2; end $!; pass 2
-		mosix-run -n n1 --restore "$PWD.saved" 2>&1 | grep -o 'written to .* since\|move a file\|has not seen all'
-		mv log old; mosix-run -n n1 --restore "$PWD.saved" 2>/dev/null; show old log
+		refused -n n1 --restore "$PWD.saved" | grep -o 'written to .* since\|CHANGED'
+		mv log old; mosix-run -n n1 --restore "$PWD.saved" 2>&1 | grep -o 'has not seen all'; show old log
 	SH
-	)" $'written to log since\nmove a file\nhas not seen all\nold: 1 2 2\nlog: 1 2'
+	)" $'written to log since\nhas not seen all\nold: 1 2\nlog: 1 2'
 	lab sh n1 umount -l "$(directory)"
 }
 
@@ -732,8 +697,8 @@ last_moment() {
 	lab start n1
 	wait_for 60 no_link_down
 	# On a slow machine, the line comes too late to be the job's.
-	assert_match "$(script <<<'pass 1; pass 2; mosix-run -n n1 --restore saved; show log')" \
-		'(wrote last|may have written) to log.*log: 1 2 other 2$'
+	assert_match "$(script <<<'pass 1; pass 2; refused -n n1 --restore saved')" \
+		'(wrote last|may have written) to log.*as they are$'
 }
 
 if campaign; then
@@ -751,7 +716,7 @@ if campaign; then
 	try "a line that comes at the moment of the cut stays" raced
 	try "so does that of a job on another node, which has the file open" raced_from_afar
 	try "nothing is cut if the search for other writers takes too long" long_search
-	try "on an unwatched file system the user is told, and can get an open file back" unwatched
+	try "on an unwatched file system a longer file is refused, and comes back if it is moved away" unwatched
 	try "a full disk or a failed restore changes no file, and a crash loses nothing" failed_restore
 	try "a recovered job repeats no output after a power cut at its node" recovered n2
 	try "nor after a power cut at home" recovered n1

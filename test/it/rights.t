@@ -94,7 +94,7 @@ travels() {
 end_job() { as_alice "mosixctl kill -KILL $job; ! mosixctl wait $job"; }
 save_and_end() { wait_for 4 as_alice "mosixctl checkpoint $job saved" && end_job; }
 restore() {
-	job=$(as_alice "mosix-run -d --restore saved -n $1") || return
+	job=$(as_alice "mosix-run -d --restore saved -n $*") || return
 	on_exit "lab sh n1 mosixctl kill -KILL $job >/dev/null 2>&1"
 }
 
@@ -174,7 +174,7 @@ every_file_is_restored() {
 	move n2
 	save_and_end
 	for node in n2 n1; do
-		restore $node
+		restore $node --overwrite
 		answers right
 		end_job
 	done
@@ -582,7 +582,7 @@ assert libc.syscall(334, area, 32, 0, 7) == 0' 'libc.syscall(334, area, 32, 0, 7
 	save_and_end
 	as_alice 'printf ....none 1<>area'
 	lab sh n1 sh -c 'mkdir -p /run/mosix-fail && echo pause >/run/mosix-fail/ckpt.post-restore'
-	as_alice "mosix-run -d --restore saved -n n1" >"$test_tmp/job" &
+	as_alice "mosix-run -d --restore saved --overwrite -n n1" >"$test_tmp/job" &
 	wait_for 20 lab sh n1 test -e /run/mosix-fail/ckpt.post-restore.reached
 	cpu=$(as_alice 'head -c 8 area | cat -v')
 	lab sh n1 rm -r /run/mosix-fail

@@ -26,7 +26,7 @@ start() {
 }
 start_with() { start "$1" env -C $tmp python3 $every_file "${@:2}"; } # NODE KIND...
 save() { wait_for 20 here mosixctl checkpoint "$job" saved; }
-restore() { job=$(here mosix-run -d --restore saved -n "$1"); }
+restore() { job=$(here mosix-run -d --restore saved -n "$@"); }
 
 refused() { # PATTERN COMMAND...
 	(fails "${@:2}") >"$test_tmp/said" 2>&1
@@ -53,14 +53,14 @@ stale_or_gone() { # FROM TO [watch]
 	save
 	assert_eq "$(names $tmp)" "$before" "names after the checkpoint"
 	answers right
-	refused 'fifo is in use; end the original job first' restore "$2"
+	refused 'fifo is in use; end the original job first' restore "$2" --overwrite
 	answers right
 	kill_job
-	restore "$2"
+	restore "$2" --overwrite
 	answers right
 	kill_job
 	here rm -r $tmp
-	restore "$1" 2>"$test_tmp/said"
+	restore "$1" --overwrite 2>"$test_tmp/said"
 	[ $# = 2 ] || grep 'watches .* will not report' "$test_tmp/said"
 	answers right
 	assert_eq "$(names $tmp)" "$before" "names after the restore"
@@ -187,7 +187,7 @@ late_event() {
 }
 not_parked() {
 	start_with n1 fifo
-	wait_for 10 refused 'cannot keep the named pipe' here mosixctl park "$job"
+	wait_for 10 refused 'at its named pipe' here mosixctl park "$job"
 	answers right
 	kill_job
 }
@@ -248,7 +248,8 @@ numbered() {
 	save
 	kill_job
 	here sh -c "rm $tmp/*; echo newer >$tmp/part2"
-	job=$(here mosix-run -d --roll-back --restore saved)
+	refused 'part2 was replaced' restore n1 --roll-back
+	restore n1 --roll-back --overwrite
 	assert_eq "$(here sh -c "cd $tmp; ls -A; cat *" | xargs)" "part1 part2 part30 1 newer 30"
 	kill_job
 }
@@ -260,7 +261,8 @@ displaced() {
 	save
 	kill_job
 	here sh -c "rm $tmp/*"
-	restore n1
+	refused 'part1 is gone' restore n1
+	restore n1 --overwrite
 	assert_match "$(here ls $tmp)" '^tmp[.][[:alnum:]]*$'
 	kill_job
 }
@@ -272,7 +274,7 @@ guessed() {
 	save
 	kill_job
 	here sh -c 'echo new | tee results/of-sibling $(cat out)'
-	job=$(here mosix-run -d --roll-back --restore saved)
+	restore n1 --roll-back --overwrite
 	assert_eq "$(here sh -c 'cat results/of-sibling $(head -n 1 out)' | xargs)" "new old"
 	kill_job
 }

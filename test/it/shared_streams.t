@@ -147,7 +147,8 @@ restored() { # INSIDE OUTSIDE AT-THE-RESTORE
 	SH
 }
 try "a restored child goes on at the family's offset" restored '>out' '2>said' ''
-try "... also in the root's output" restored '' '>out 2>&1' '>>out 2>&1'
+# The shell around mosix-run writes "Killed" to that file.
+try "... also in the root's output" restored '' '>out 2>&1' '--overwrite >>out 2>&1'
 
 moves() {
 	gives same <<-'SH'

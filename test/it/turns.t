@@ -126,7 +126,7 @@ resumes() {
 			await written; job=$(mosixctl ps -o job | tail -n 1)
 			mosixctl checkpoint -q $job saved; mosixctl park $job >/dev/null; mosixctl migrate -q $job n1
 			: >go; await done; $ten; wait; rm done
-			mosix-run -n n1 --restore saved & await done; $ten; wait; } 2>/dev/null | judge
+			mosix-run -n n1 --restore saved --overwrite & await done; $ten; wait; } 2>/dev/null | judge
 	SH
 }
 try "a job also takes turns at home after parking and after a restore" resumes

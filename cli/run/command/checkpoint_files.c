@@ -36,6 +36,26 @@ static int prepare_series(struct run_checkpoint *c, struct run_opts *o, struct e
 	return 0;
 }
 
+/* A job from an older checkpoint, or from a copy, must not displace the newer ones of its series.
+ */
+static void go_on_saving(const struct run_checkpoint *c, struct run_opts *o)
+{
+	const Mosix__JobSpec *saved = c->head.fields->spec;
+	char latest[PATH_MAX];
+
+	if (o->checkpoint_every || !saved->checkpoint_every)
+		return;
+	o->checkpoint_every = saved->checkpoint_every;
+	o->keep = saved->checkpoint_keep;
+	if (!o->has_keep_files) {
+		o->has_keep_files = saved->has_keep_files;
+		o->keep_files_bytes = saved->keep_files;
+	}
+	if (saved->checkpoint_file && realpath(saved->checkpoint_file, latest) &&
+	    strcmp(latest, c->restore) == 0)
+		o->checkpoint_file = saved->checkpoint_file;
+}
+
 static int prepare_restore(struct run_checkpoint *c, struct run_opts *o, struct err *e)
 {
 	_cleanup_fd_ int fd = -1;
@@ -56,6 +76,7 @@ static int prepare_restore(struct run_checkpoint *c, struct run_opts *o, struct 
 				i);
 	}
 	o->missing_mounts = saved_mounts_find_missing(c->head.fields->spec);
+	go_on_saving(c, o);
 	o->restore = c->restore;
 	o->restore_head = &c->head;
 	o->spread |= c->head.fields->spec->spread;

@@ -101,7 +101,7 @@ static void read_store(struct guest *g, const struct guest_event *ev)
 	const struct engine_restore view = describe_view(&g->copy);
 
 	if (move_call_has_failed(
-		    engine_recv(move_engine(), store_process_take_stream(g->store), NULL, &view)))
+		    engine_recv(move_engine(), store_process_share_stream(g->store), NULL, &view)))
 		GUEST_STEP(g, FAILED, .text = "cannot pass the checkpoint to the migration worker");
 }
 
@@ -250,8 +250,10 @@ static void on_worker_event(struct guest *g, const struct engine_event *ev)
 		r = set_up_network(g, ev->pid, &e);
 	else if (ev->kind == ENGINE_RESTORED)
 		r = complete_restore(g, ev->pid, &e);
-	if (ev->kind == ENGINE_RESTORED)
+	if (ev->kind == ENGINE_RESTORED) {
 		later_writes_release(g);
+		store_process_end_restore(g->store, r >= 0);
+	}
 	if (r < 0)
 		GUEST_STEP(g, FAILED, ERR_FIELDS(e));
 	else if (ev->kind == ENGINE_RESTORED)

@@ -269,8 +269,6 @@ void later_writes_note_restore(const Mosix__CheckpointRequest *order)
 		.flags = order->original_runs ? WITNESS_ORIGINAL_RUNS : 0,
 		.deputy = (pid_t)order->deputy_pid,
 	};
-	witness_pack_file(&later.further, &(struct witness_file){WITNESS_RESTORES, 0,
-								 order->path ? order->path : "/"});
 	held_warnings.is_on = true;
 }
 
@@ -352,6 +350,9 @@ static int rewind_job(struct guest *g, struct err *e)
 	if (g->copy.spec->overwrite)
 		later.question.flags |= WITNESS_OVERWRITE;
 	r = call_witness(&g->copy, WITNESS_REWIND, REWIND_MS, &m);
+	/* The warnings tell of changes that a refusal takes back. */
+	if (r == 0 && m.error && m.len)
+		held_warnings.count = 0;
 	later_writes_release(g);
 	if (r == -ENOTTY || (r == 0 && m.error && !m.len)) {
 		move_warn_of_harm(g, "home cannot tell what the job has written since the "

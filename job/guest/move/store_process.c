@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -22,6 +23,8 @@
 #include "common/system/child.h"
 #include "job/guest/event_loop.h"
 
+constexpr int END_MS = 10000;
+
 struct store_process {
 	const struct job_copy *copy;
 	int node_ns;
@@ -29,20 +32,27 @@ struct store_process {
 	void *arg;
 	pid_t pid; /* 0 = none */
 	int pidfd, request_fd;
-	int stream; /* socket to mosix-store, until the worker takes it */
+	int stream; /* socket to mosix-store, until the worker takes it or a restore ends */
 	ev_io io;
 };
 
-static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
+static Mosix__CheckpointResult *reap(struct store_process *s)
 {
-	_cleanup_(msg_freep) Mosix__CheckpointResult *result = NULL;
-	struct store_process *s = w->data;
+	Mosix__CheckpointResult *result = NULL;
 
 	if (child_wait(s->pid) == 0)
 		result = msg_read_file(&mosix__checkpoint_result__descriptor, s->request_fd);
 	watch_close(&s->io, &s->pidfd);
 	s->request_fd = fd_close(s->request_fd);
 	s->pid = 0;
+	return result;
+}
+
+static void store_ended(struct ev_loop *loop, ev_io *w, int revents)
+{
+	struct store_process *s = w->data;
+	_cleanup_(msg_freep) Mosix__CheckpointResult *result = reap(s);
+
 	s->on_ended(s->arg, result);
 }
 
@@ -121,6 +131,23 @@ pid_t store_process_pid(const struct store_process *s)
 int store_process_take_stream(struct store_process *s)
 {
 	return steal_fd(&s->stream);
+}
+
+int store_process_share_stream(const struct store_process *s)
+{
+	return s->stream < 0 ? -1 : fcntl(s->stream, F_DUPFD_CLOEXEC, 0);
+}
+
+void store_process_end_restore(struct store_process *s, bool succeeds)
+{
+	if (s->stream < 0)
+		return;
+	if (succeeds)
+		(void)send(s->stream, "", 1, MSG_NOSIGNAL);
+	(void)shutdown(s->stream, SHUT_RDWR);
+	s->stream = fd_close(s->stream);
+	if (s->pid && fd_wait(s->pidfd, POLLIN, END_MS) == 0)
+		msg_free(reap(s));
 }
 
 struct store_process *store_process_new(const struct job_copy *copy, int node_ns,

@@ -3,8 +3,11 @@
 #ifndef MOSIX_MFSFUSE_SERVER_TRACKER_ACCOUNT_H
 #define MOSIX_MFSFUSE_SERVER_TRACKER_ACCOUNT_H
 
+#include "common/err.h"
 #include "mfsfuse/server/tracker/plan.h"
 
+/* Returns 0 if the job may go on, or else -ECANCELED with the first reason. */
+int account_refuse(const struct plan *p, struct err *e);
 /* Adds the lines to @out. */
 void account_write(const struct plan *p, struct packer *out);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Adds a step for each such file that the plan does not keep yet; see other_files.h. */
+/* Adds a step for each such file that the plan lacks; see other_files.h. */
 #include "mfsfuse/server/tracker/other_files.h"
 
 #include <errno.h>
@@ -10,7 +10,7 @@
 
 struct search {
 	struct plan *p;
-	struct path_set judged, copied, aside, cleared;
+	struct path_set judged, at_risk, aside, cleared;
 	size_t names;
 };
 
@@ -19,9 +19,9 @@ static bool is_judged(const struct plan *p, const struct step *s)
 	return s->verdict || s->keep;
 }
 
-static bool is_copied(const struct plan *p, const struct step *s)
+static bool is_at_risk(const struct plan *p, const struct step *s)
 {
-	return s->keep == KEEP_WHOLE;
+	return s->keep == KEEP_IMPOSSIBLE;
 }
 
 static int list_steps(const struct plan *p,
@@ -45,14 +45,14 @@ static void add_scratch_file(const struct search *k, const struct witness_file *
 	const int r = plan_open_as_job(k->p, f->path, &file);
 
 	if ((r < 0 && r != -EREMOTE) ||
-	    path_set_has(f->offset ? &k->judged : &k->copied, file.path) ||
+	    path_set_has(f->offset ? &k->judged : &k->at_risk, file.path) ||
 	    path_set_has(&k->aside, file.path))
 		return;
 	if (f->offset)
 		plan_add_file(k->p, f->offset, &file,
 			      r < 0 || !k->p->epoch ? VERDICT_UNKNOWN : VERDICT_SHARED, KEEP_TAIL);
 	else
-		plan_add_file(k->p, 0, &file, VERDICT_NONE, KEEP_WHOLE);
+		plan_add_file(k->p, 0, &file, VERDICT_NONE, KEEP_IMPOSSIBLE);
 }
 
 static void add_directory(struct search *k, const char *path, int depth)
@@ -77,16 +77,16 @@ static void add_directory(struct search *k, const char *path, int depth)
 			continue;
 		if (S_ISDIR(file.st.st_mode) && !path_set_has(&k->cleared, file.path))
 			add_directory(k, file.path, depth + 1);
-		else if (!path_set_has(&k->copied, file.path) &&
+		else if (!path_set_has(&k->at_risk, file.path) &&
 			 !plan_comes_back(k->p, file.path) && local_file_is_readable(&file))
-			plan_add_file(k->p, 0, &file, VERDICT_NONE, KEEP_WHOLE);
+			plan_add_file(k->p, 0, &file, VERDICT_NONE, KEEP_IMPOSSIBLE);
 	}
 }
 
 static int add_cleared(struct search *k)
 {
 	const struct path_set *all = &k->cleared;
-	int r = list_steps(k->p, is_copied, &k->copied);
+	int r = list_steps(k->p, is_at_risk, &k->at_risk);
 
 	for (size_t i = 0; r == 0 && i < k->p->of_log; i++)
 		if (k->p->steps[i].may_be_cleared && !path_set_has(&k->aside, k->p->steps[i].path))
@@ -105,16 +105,16 @@ int other_files_add(struct plan *p)
 	int r = list_steps(p, is_judged, &k.judged);
 
 	if (r == 0)
-		r = list_steps(p, is_copied, &k.copied);
+		r = list_steps(p, is_at_risk, &k.at_risk);
 	if (r == 0)
 		r = list_steps(p, plan_sets_aside, &k.aside);
 	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
 		if (f.use == WITNESS_MAY_WRITE)
 			add_scratch_file(&k, &f);
-	if (r == 0 && !p->overwrites && !p->original_runs)
+	if (r == 0 && !p->original_runs)
 		r = add_cleared(&k);
 	free(k.judged.paths);
-	free(k.copied.paths);
+	free(k.at_risk.paths);
 	free(k.aside.paths);
 	free(k.cleared.paths);
 	return r;

@@ -142,9 +142,9 @@ void plan_add_file(struct plan *p, uint64_t offset, const struct local_file *fil
 	    !may_show(p, file->path) || !(s = add_step(p, NULL)))
 		return;
 	if (keep == KEEP_TAIL && !may_change(p, file, false))
-		keep = KEEP_WHOLE;
+		keep = KEEP_IMPOSSIBLE;
 	*s = (struct step){.verdict = verdict,
-			   .keep = p->overwrites || p->original_runs ? KEEP_NOTHING : keep,
+			   .keep = p->original_runs ? KEEP_NOTHING : keep,
 			   .path = strdup(file->path),
 			   .length.bytes = offset,
 			   .found = file->key,
@@ -228,7 +228,7 @@ static enum verdict judge_new(const struct plan *p, const struct step *s,
 	const struct step *parent = find_step(p, &f->dir_key);
 	const enum verdict above = parent ? parent->verdict : VERDICT_NONE;
 
-	if (above == VERDICT_SET_ASIDE || above == VERDICT_CREATED || above == VERDICT_INSIDE)
+	if (above == VERDICT_SET_ASIDE || above == VERDICT_INSIDE)
 		return VERDICT_INSIDE;
 	/* The job has replaced its open file by one that begins with the saved bytes. */
 	if (S_ISREG(f->st.st_mode) && (s->use == WITNESS_APPENDS || s->use == WITNESS_WRITES))
@@ -239,9 +239,7 @@ static enum verdict judge_new(const struct plan *p, const struct step *s,
 	/* It may have replaced a file that the job will read again, as with sed -i. */
 	if (s->facts.renamed && !S_ISDIR(f->st.st_mode))
 		return VERDICT_CHANGED;
-	if (!is_all_new(p, f->fd, 0))
-		return VERDICT_SHARED;
-	return p->rolls_back ? VERDICT_SET_ASIDE : VERDICT_CREATED;
+	return is_all_new(p, f->fd, 0) ? VERDICT_SET_ASIDE : VERDICT_SHARED;
 }
 
 /* For a closed file that still has both ends. */
@@ -293,7 +291,7 @@ static enum verdict judge_old(const struct plan *p, const struct step *s,
 	if (use == WITNESS_STREAM && (!s->bytes || (!s->use && !p->is_preview)))
 		return VERDICT_NONE;
 	verdict = judge_length(p, s, f);
-	/* The restore itself compares and copies the files that the job writes at an offset. */
+	/* The restore itself compares the files that the job writes at an offset. */
 	return verdict == VERDICT_CHANGED && use == WITNESS_WRITES ? VERDICT_NONE : verdict;
 }
 
@@ -320,7 +318,7 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 
 	if (plan_comes_back(p, s->path))
 		return VERDICT_BACK;
-	/* A file that the job has renamed to this name gets a warning of its own. */
+	/* A file that the job has renamed to this name gets a verdict of its own. */
 	if (is_name && s->facts.removed >= p->epoch &&
 	    (!f || (is_rewritten && !own->facts.renamed)))
 		return VERDICT_REMOVED;
@@ -350,24 +348,38 @@ static bool lacks_directory(const struct plan *p, const struct step *s)
 	       !s->facts.removed && !(parent && parent->facts.created >= p->epoch);
 }
 
-/* The restore itself keeps what else the job may write over in an open file. */
+/* The restore itself compares the rest of an open file. */
 static enum keep choose_keep(const struct plan *p, const struct step *s, enum verdict judged,
 			     const struct local_file *f)
 {
-	const bool is_old = s->facts.created < p->epoch;
+	if (p->original_runs || !S_ISREG(f->st.st_mode) || !s->bytes || !judged ||
+	    judged == VERDICT_BACK || judged == VERDICT_CUT || judged == VERDICT_REMOVED ||
+	    (s->use > WITNESS_WRITES && !s->overwrites))
+		return KEEP_NOTHING;
+	return KEEP_IMPOSSIBLE;
+}
 
-	if (p->overwrites || p->original_runs || !S_ISREG(f->st.st_mode) || !s->bytes || !judged ||
-	    judged == VERDICT_BACK || judged == VERDICT_REMOVED || !local_file_is_readable(f))
-		return KEEP_NOTHING;
-	if (s->use > WITNESS_WRITES && !s->overwrites)
-		return KEEP_NOTHING;
-	/* Somebody may have changed the middle. Of an open file, the restore itself tells that. */
-	if (judged == VERDICT_SHARED && !s->length.use && !s->length.whole &&
-	    s->length.bytes > SAMPLE_BYTES)
-		return KEEP_WHOLE;
-	if (is_old && (judged == VERDICT_CUT || judged == VERDICT_SHARED))
-		return may_change(p, f, false) ? KEEP_TAIL : KEEP_WHOLE;
-	return KEEP_WHOLE;
+const struct step *plan_find_doubt(const struct plan *p)
+{
+	const struct step *found = NULL;
+
+	for (const struct step *s = p->steps; s < p->steps + p->count; s++)
+		if ((s->verdict > VERDICT_LEFT || s->keep == KEEP_IMPOSSIBLE) &&
+		    (!found || s->verdict > found->verdict))
+			found = s;
+	return found;
+}
+
+bool plan_may_undo(const struct plan *p)
+{
+	return (p->overwrites && p->rolls_back) || !plan_find_doubt(p);
+}
+
+void plan_leave(struct plan *p)
+{
+	for (struct step *s = p->steps; s < p->steps + p->count; s++)
+		if (s->verdict == VERDICT_CUT || s->verdict == VERDICT_SET_ASIDE)
+			s->verdict = VERDICT_LEFT;
 }
 
 bool plan_sets_aside(const struct plan *p, const struct step *s)

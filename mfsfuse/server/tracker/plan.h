@@ -13,11 +13,11 @@ enum verdict {
 	VERDICT_SET_ASIDE,
 	VERDICT_INSIDE, /* a new directory, whose verdict covers it */
 	VERDICT_BACK,   /* the restore has put another file in its place */
-	/* The file stays as it is, with a warning. */
+	VERDICT_LEFT,   /* it could be undone, but other files cannot */
+	/* These are doubts: the file may differ from what the job remembers. */
 	VERDICT_REMOVED,
 	VERDICT_GONE,
 	VERDICT_TAKEN,
-	VERDICT_CREATED,
 	VERDICT_SHARED,
 	VERDICT_HELD,
 	VERDICT_CHANGED,
@@ -30,11 +30,11 @@ enum verdict {
 	VERDICTS,
 };
 
-/* The write tracker copies this part of a file, because the restored job may write over it. */
+/* What becomes of newer bytes that the restored job may write over. */
 enum keep {
 	KEEP_NOTHING,
-	KEEP_TAIL,  /* what follows length.bytes, beside the file */
-	KEEP_WHOLE, /* see copies.h */
+	KEEP_TAIL,       /* what follows length.bytes is copied beside the file */
+	KEEP_IMPOSSIBLE, /* they may be anywhere in the file, which is a doubt too */
 };
 
 struct step {
@@ -60,11 +60,10 @@ struct plan {
 	bool rolls_back, overwrites, is_preview, original_runs;
 
 	/* plan_make() sets the rest. */
-	uint32_t epoch;            /* of the checkpoint; 0 if that is unknown */
-	int64_t epoch_nsec;        /* when it began, or 0 */
-	bool has_gap;              /* the write tracker has missed a while */
-	bool is_blind;             /* it cannot tell of a place where the job works */
-	char copies_dir[PATH_MAX]; /* see copies.h; empty while there is none */
+	uint32_t epoch;     /* of the checkpoint; 0 if that is unknown */
+	int64_t epoch_nsec; /* when it began, or 0 */
+	bool has_gap;       /* the write tracker has missed a while */
+	bool is_blind;      /* it cannot tell of a place where the job works */
 	struct step *steps;
 	size_t count, room;
 	size_t of_log;             /* so many of the first steps come from the write log */
@@ -77,6 +76,13 @@ int plan_make(struct plan *p);
 /* Adds a file that the write log does not have. All from @offset on may be newer. */
 void plan_add_file(struct plan *p, uint64_t offset, const struct local_file *file,
 		   enum verdict verdict, enum keep keep);
+/* Returns the step with a doubt that has the highest verdict, or NULL. */
+const struct step *plan_find_doubt(const struct plan *p);
+/* All changes are undone or none, unless the user has asked for both --roll-back and --overwrite.
+ */
+bool plan_may_undo(const struct plan *p);
+/* Gives VERDICT_LEFT to all that it would undo. */
+void plan_leave(struct plan *p);
 /* True if the restore renames the file of @s, or a new directory around it. */
 bool plan_sets_aside(const struct plan *p, const struct step *s);
 /* True if the restore puts a saved file at @path. */

@@ -93,10 +93,16 @@ static int serve_restore(struct watch *w, const struct request *peer,
 		r = err_set(&e, -ENOMEM, "home is out of memory");
 	if (r == 0 && acts)
 		r = rewind_files(&plan, m, &e);
+	if (r == 0)
+		r = account_refuse(&plan, &e);
+	if (r == -ECANCELED && is_preview)
+		account_write(&plan, out);
 	if (r < 0) {
 		pack_raw(out, e.text, strlen(e.text) + 1);
 		return r;
 	}
+	if (!plan_may_undo(&plan))
+		plan_leave(&plan);
 	if (acts)
 		follow(w, m);
 	if (acts && plan.epoch) {

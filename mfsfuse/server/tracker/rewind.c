@@ -13,7 +13,6 @@
 #include "mfsfuse/server/base/fds.h"
 #include "mfsfuse/server/changes/gate.h"
 #include "mfsfuse/server/delegation/delegations.h"
-#include "mfsfuse/server/tracker/copies.h"
 #include "mfsfuse/server/tracker/holders.h"
 
 #define NUMBERS_MAX 100000u
@@ -62,8 +61,7 @@ static int keep_tail(struct step *s, const struct local_file *f)
 	copy = put_beside(s, f, true);
 	if (copy < 0)
 		return copy;
-	r = sparse_copy_part(from, &f->st, copy,
-			     &(struct sparse_part){.start = (off_t)s->length.bytes});
+	r = sparse_copy_part(from, &f->st, copy, (off_t)s->length.bytes);
 	return r == 0 && fsync(dir) < 0 ? -errno : r;
 }
 
@@ -82,7 +80,7 @@ static int prepare(struct plan *p, struct step *s)
 	LOCAL_FILE(file);
 	int r;
 
-	if (!changes && !s->keep)
+	if (!changes && (s->keep != KEEP_TAIL || p->overwrites))
 		return 0;
 	r = plan_open(p, s, &file);
 	if (changes && (r < 0 || has_other_writer(p, s)))
@@ -93,9 +91,7 @@ static int prepare(struct plan *p, struct step *s)
 	}
 	if (s->verdict == VERDICT_SET_ASIDE)
 		return put_beside(s, &file, false);
-	if (s->verdict == VERDICT_CUT || s->keep == KEEP_TAIL)
-		return keep_tail(s, &file);
-	return s->keep ? copies_add(p, &file) : 0;
+	return s->verdict == VERDICT_CUT || s->keep == KEEP_TAIL ? keep_tail(s, &file) : 0;
 }
 
 static void undo(const struct plan *p, const struct step *s)
@@ -158,6 +154,7 @@ static void cut_batch(const struct plan *p, const struct witness_request *m,
 {
 	int fds[BATCH_MAX] = {0};
 	struct gate gate = {0};
+	bool may_cut;
 
 	credentials_raise();
 	gate_start_closed(&gate);
@@ -172,40 +169,47 @@ static void cut_batch(const struct plan *p, const struct witness_request *m,
 	usleep(SETTLE_USEC);
 	credentials_raise();
 	holders_find(m, steps, fds, count);
-	for (size_t i = 0; i < count; i++)
+	may_cut = plan_may_undo(p);
+	for (size_t i = 0; may_cut && i < count; i++)
 		if (steps[i]->verdict == VERDICT_CUT)
 			steps[i]->verdict = cut(p, steps[i], fds[i]);
 	fd_close(gate.fan);
 	for (size_t i = 0; i < count; i++) {
 		/* A client's mirror would outlast a change that one of our own threads has made. */
-		if (steps[i]->verdict != VERDICT_SHARED && steps[i]->verdict != VERDICT_DENIED &&
-		    steps[i]->verdict != VERDICT_HELD)
+		if (may_cut && steps[i]->verdict != VERDICT_SHARED &&
+		    steps[i]->verdict != VERDICT_DENIED && steps[i]->verdict != VERDICT_HELD)
 			deleg_recall_key(&steps[i]->facts.key);
-		else if (steps[i]->keep != KEEP_TAIL)
+		else
 			undo(p, steps[i]);
+		steps[i]->number = 0;
 		fd_close(fds[i]);
 	}
 }
 
-static void complete_all(const struct plan *p, const struct witness_request *m)
+static void cut_all(const struct plan *p, const struct witness_request *m)
 {
 	struct step *batch[BATCH_MAX];
 	size_t count = 0;
 
 	for (size_t i = 0; i < p->count; i++) {
-		struct step *s = &p->steps[i];
-
-		if (s->verdict == VERDICT_CUT) {
-			batch[count++] = s;
-		} else if (s->verdict == VERDICT_BACK) {
-			WITH_LOG(log, p->w);
-			write_log_drop(log, write_log_find(log, &s->facts.key));
-		}
+		if (p->steps[i].verdict == VERDICT_CUT)
+			batch[count++] = &p->steps[i];
 		if (count == BATCH_MAX || (count && i + 1 == p->count)) {
+			if (!plan_may_undo(p))
+				return;
 			cut_batch(p, m, batch, count);
 			count = 0;
 		}
 	}
+}
+
+static void forget_replaced(const struct plan *p)
+{
+	WITH_LOG(log, p->w);
+
+	for (const struct step *s = p->steps; s < p->steps + p->count; s++)
+		if (s->verdict == VERDICT_BACK)
+			write_log_drop(log, write_log_find(log, &s->facts.key));
 }
 
 static int prepare_all(struct plan *p, uint64_t job, struct err *e)
@@ -233,15 +237,16 @@ static int prepare_all(struct plan *p, uint64_t job, struct err *e)
 
 int rewind_files(struct plan *p, const struct witness_request *m, struct err *e)
 {
-	const int r = prepare_all(p, m->job, e);
+	const int r = plan_may_undo(p) ? prepare_all(p, m->job, e) : 0;
 	uint64_t recalls;
 
 	if (r == 0)
-		complete_all(p, m);
-	for (size_t i = p->count; r < 0 && i > 0; i--)
-		undo(p, &p->steps[i - 1]);
-	if (r < 0)
-		copies_remove(p);
+		cut_all(p, m);
+	if (r < 0 || !plan_may_undo(p))
+		for (size_t i = p->count; i > 0; i--)
+			undo(p, &p->steps[i - 1]);
+	if (r == 0 && (p->overwrites || plan_may_undo(p)))
+		forget_replaced(p);
 	credentials_raise();
 	recalls = deleg_barrier_begin();
 	while (recalls && !deleg_barrier_is_done(recalls))

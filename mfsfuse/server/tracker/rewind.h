@@ -10,8 +10,8 @@
 #include "mfsfuse/server/tracker/plan.h"
 
 /*
- * Returns a negative errno if it has left all files as they were. A step that turns out to be
- * unsafe gets another verdict.
+ * Changes no file if it returns a negative errno, or unless plan_may_undo(). A step that turns out
+ * to be unsafe gets another verdict; the files that are cut by then stay so.
  */
 int rewind_files(struct plan *p, const struct witness_request *m, struct err *e);
 

@@ -96,7 +96,7 @@ void write_log_keep_place(struct write_log *log, const struct object_key *dir, c
 			continue;
 		name = add_name(log, &key, f->facts.name);
 		if (name)
-			name->facts.written = WRITE_LOG_FIRST_EPOCH; /* no warning if it is gone */
+			name->facts.written = WRITE_LOG_FIRST_EPOCH; /* it may be gone */
 	}
 }
 
@@ -178,6 +178,12 @@ static void add_passing_name(struct write_log *log, const struct object_key *dir
 		log->gap = log->epoch;
 }
 
+/* Linux reports no creation of a file from O_TMPFILE, and calls it "#INODE". */
+static bool is_nameless(const struct file_facts *f)
+{
+	return !f->created && f->name[0] == '#' && !f->name[1 + strspn(f->name + 1, "0123456789")];
+}
+
 static enum log_news note_end(struct write_log *log, struct logged_file *f,
 			      const struct change_event *e, enum author author)
 {
@@ -190,7 +196,7 @@ static enum log_news note_end(struct write_log *log, struct logged_file *f,
 	    HASH_COUNT(log->files) < NAMES_MAX)
 		return NEWS_NONE;
 	write_log_drop(log, f);
-	if (!facts.written || facts.removed)
+	if (!facts.written || facts.removed || is_nameless(&facts))
 		return NEWS_NONE;
 	if (author == AUTHOR_JOB && facts.created == log->epoch) {
 		log->just_gone[log->gone_count++ % WRITE_LOG_GONE_MAX] = facts.key;
@@ -286,10 +292,10 @@ enum log_news write_log_note(struct write_log *log, const struct change_event *e
 	if (author == AUTHOR_UNKNOWN) {
 		struct logged_file *f = write_log_find(log, key);
 
-		/* A restore then warns if the file is gone. */
+		/* A restore is then refused if the file is gone. */
 		if (f && f->is_older_than_job && e->mask & (FAN_DELETE_SELF | FAN_RENAME))
 			f->facts.written = log->epoch;
-		/* These names lead only to copies. */
+		/* The job may write over whatever has these names. */
 		if (f && f->facts.written == log->epoch && !f->is_older_than_job &&
 		    !(e->mask & FAN_ONDIR))
 			add_passing_name(log, &e->new_dir.key, e->new_dir.name);

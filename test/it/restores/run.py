@@ -1,4 +1,4 @@
-"""Plays drawn stories (draw.py), and checks that no restore or recovery destroys a line or hides a wrong result.
+"""Plays drawn stories (draw.py), and checks that no restore or recovery destroys a line or gives a wrong result.
 
 Run it on n1 as root, who can kill a job's guest. The jobs and all that meddle belong to the user.
 """
@@ -26,8 +26,7 @@ gate 1
 {{ {after}
 }} 2>/dev/null
 gate 2"""
-# These lines only tell what the restore has done.
-ACCOUNT = re.compile("restore (moves|renames|copies|puts back [^;]*$)|its copy is")
+refusals = []  # for each, whether somebody has meddled
 
 
 def wait_for(is_there, what):
@@ -125,7 +124,7 @@ class Play:
         return result
 
     def break_and_resume(self):
-        """Returns the lines from before the restore."""
+        """Returns the files and lines from before the restore, and whether it was refused."""
         story, options = self.story, ["--roll-back"] * self.story.rolls_back
         self.start_and_save(options)
         if story.goes_on:
@@ -134,27 +133,19 @@ class Play:
         if not story.meddles_late:
             self.meddle()
         if story.way == "recovery":
-            lines = self.lines()
+            before = self.files(), self.lines()
             self.lose_copy()
         else:
             self.run("mosixctl", "kill", "-KILL", self.job)
             self.run("mosixctl", "wait", self.job, check=False)
             if story.meddles_late:
                 self.meddle()
-            lines = self.lines()
+            before = self.files(), self.lines()
         (self.gates / "run").write_text("2\n")
         self.pass_gates(1, 2)
         result = self.wait() if story.way == "recovery" else self.restore(options)
-        if result.returncode and not options:
-            assert "--roll-back" in result.stderr, f"the refusal names no remedy: {result.stderr}"
-            result = self.restore(["--roll-back"])
-        assert not result.returncode, result.stderr
-        return lines
-
-    def is_warned_of(self, name):
-        warnings = "\n".join(line for line in self.said.splitlines() if not ACCOUNT.search(line))
-        has_directory = name.startswith("in/") and re.search(f"{self.work}/in[ ,;]", warnings)
-        return f"{self.work}/{name}" in warnings or has_directory
+        assert not result.returncode or re.search("--overwrite|--roll-back", result.stderr), result.stderr
+        return *before, bool(result.returncode)
 
     def check(self):
         self.begin()
@@ -162,7 +153,10 @@ class Play:
         self.run("bash", "-c", self.script)
         right, lasting = self.files(), self.lines()
         self.begin()
-        before = self.break_and_resume()
+        files, before, is_refused = self.break_and_resume()
+        if is_refused:
+            refusals.append(bool(self.done))
+            return [] if self.files() == files else ["the refused restore has changed files"]
         # The unbroken run itself writes over some of the lines from before the checkpoint.
         needed = {line for line in before if line in lasting or not re.match(rb"old|job\d+ 0", line)}
         faults = [f"rule 1: {line.decode()} is destroyed" for line in sorted(needed - self.lines())]
@@ -170,8 +164,8 @@ class Play:
         for name in (name for name in self.story.names if name in self.known or not self.done):
             mine = [{path: re.sub(rb" \d\n", b"\n", data) for path, data in files.items() if path.startswith(name)}
                     for files in (right, result)]
-            if mine[0] != mine[1] and not self.is_warned_of(name):
-                faults.append(f"rule 2: {name} is wrong without a warning")
+            if mine[0] != mine[1]:
+                faults.append(f"rule 2: {name} is wrong")
         return faults
 
 
@@ -211,7 +205,8 @@ def main():
             if failures == options.failures:
                 pool.shutdown(cancel_futures=True)
                 break
-    print(f"# {stories} stories, {failures} failures")
+    print(f"# {stories} stories, {failures} failures; {len(refusals)} refused, {refusals.count(False)} of them "
+          "without another writer")
     sys.exit(failures > 0)
 
 
