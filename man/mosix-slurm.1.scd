@@ -11,7 +11,8 @@ mosix-slurm - sbatch, srun, squeue, scancel, sacct, sinfo and scontrol for the q
 *squeue*, *sacct*, *sinfo* [_OPTION_...]++
 *scancel* [_OPTION_...] [_ID_...]++
 *scontrol* *show* *job* [_ID_] | *show hostnames* [_LIST_] | *show config*++
-*scontrol* *hold* | *release* | *requeue* _ID_...
+*scontrol* *hold* | *release* | *requeue* _ID_...++
+*scontrol* *update* *JobId=*_ID_ [*TimeLimit=*_TIME_] [*MinMemoryNode=*_SIZE_] [*ArrayTaskThrottle=*_N_]
 
 # DESCRIPTION
 

@@ -171,6 +171,11 @@ whose home is this node. They also filter the list of *ps*.
 *priority* [*-j*] _N_ _JOB_...
 	Change the *--priority* of jobs from the queue.
 
+*update* [*-j*] [*--time-limit* _TIME_|*none*] [*-m*|*--memory* _SIZE_] [*--at-once* _N_] [*--checkpoint-every* _TIME_] _JOB_...
+	Change these options of *mosix-run*(1) for waiting or running jobs. *--at-once* is the *%*_N_ of an array; 0 lifts it.
+	Once a job of the queue has started, only root can give it more time or memory. If a running job had no time limit,
+	its time counts from now. A job that was started without checkpoints cannot get them.
+
 *bring* [*-jqaW*] [_NODE_]
 	Move your jobs whose home is _NODE_ back to that node.
 
@@ -338,7 +343,7 @@ restart of the daemon.
 
 ## Others
 
-*--now*, *--verify*, *--info*, *--roll-back*
+*--now*, *--verify*, *--info*, *--roll-back*, *--time-limit*, *-m*, *--memory*, *--at-once*, *--checkpoint-every*
 	See *usage* and *checkpoint*.
 
 *--mode* *live*|*stop*
@@ -531,7 +536,7 @@ The first decision is the one that balancing would make now, and the others are 
 	_file_, _bytes_, _format_, _saved_, _criu_, _job_, _home_, _uid_, _user_, _command_, _cwd_, _base_,
 	_memory_bytes_, _children_[], _processes_[], _obstacles_[], _files_[] (_name_, _bytes_, _written_, _kept_)
 
-*lock*, *unlock*, *freeze*, *park*, *continue*, *priority*
+*lock*, *unlock*, *freeze*, *park*, *continue*, *priority*, *update*
 	_jobs_[] (_job_, _ok_, _text_)
 
 *bring*, *drain* and the other node commands

@@ -59,15 +59,13 @@ bool queue_priority_parse(const char *text, int32_t *ret)
 	return true;
 }
 
-/* Parses a size in bytes. A number without a suffix means MiB, as in the classic mosrun. */
-static uint64_t parse_size(struct argp_state *state, const char *text)
+uint64_t queue_memory_bytes(const char *text)
 {
-	double mib = 0;
+	double mib;
 
-	if (!quantity_parse(text, QUANTITY_MIB, 1.0 / 1024, (double)(UINT64_MAX >> 20), &mib))
-		argp_error(state, "'%s' is not a memory size: write it like 512, 512M or 1.5G",
-			   text);
-	return (uint64_t)(mib * (1 << 20));
+	return quantity_parse(text, QUANTITY_MIB, 1.0 / 1024, (double)(UINT64_MAX >> 20), &mib)
+		       ? (uint64_t)(mib * (1 << 20))
+		       : 0;
 }
 
 double queue_clock_time_seconds(const char *text)
@@ -97,24 +95,29 @@ double queue_clock_time_seconds(const char *text)
 	return 0;
 }
 
-static uint32_t parse_time_limit(struct argp_state *state, const char *text)
+uint32_t queue_time_seconds(const char *text)
 {
 	double seconds;
 
 	if (!quantity_parse(text, QUANTITY_SECONDS, 1, UINT32_MAX, &seconds))
 		seconds = queue_clock_time_seconds(text);
 	if (seconds < 1 || seconds > UINT32_MAX)
-		argp_error(state,
-			   "'%s' is not a time of a second or more: write it like 90s, 1.5h or "
-			   "1:30:00",
-			   text);
-	if (!text[strspn(text, "0123456789 ")])
-		argp_failure(
-			state, 0, 0,
-			"the time limit %.0f means seconds, not minutes as in Slurm; write %.0fs "
-			"or %.0fm",
-			seconds, seconds, seconds);
+		return 0;
 	return (uint32_t)seconds + (seconds > (uint32_t)seconds);
+}
+
+static uint32_t parse_time_limit(struct argp_state *state, const char *text)
+{
+	const uint32_t seconds = queue_time_seconds(text);
+
+	if (!seconds)
+		argp_error(state, QUEUE_BAD_TIME, text);
+	if (!text[strspn(text, "0123456789 ")])
+		argp_failure(state, 0, 0,
+			     "the time limit %u means seconds, not minutes as in Slurm; write %us "
+			     "or %um",
+			     seconds, seconds, seconds);
+	return seconds;
 }
 
 static uint32_t parse_cpus(struct argp_state *state, const char *text)
@@ -185,7 +188,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		o->queue = true;
 		return 0;
 	case 'm':
-		o->memory = parse_size(state, arg);
+		o->memory = queue_memory_bytes(arg);
+		if (!o->memory)
+			argp_error(state, QUEUE_BAD_MEMORY, arg);
 		return 0;
 	case OPT_CPUS:
 		m->has_cpus = true;

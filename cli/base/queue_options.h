@@ -30,6 +30,13 @@ extern const struct argp_child queue_options_children[];
 /* Returns false unless @text is a number from -PRIORITY_MAX to PRIORITY_MAX. */
 bool queue_priority_parse(const char *text, int32_t *ret);
 
+#define QUEUE_BAD_MEMORY "'%s' is not a memory size: write it like 512, 512M or 1.5G"
+#define QUEUE_BAD_TIME "'%s' is not a time of a second or more: write it like 90s, 1.5h or 1:30:00"
+
+/* These return 0 for a bad text. A size without a suffix means MiB, as in the classic mosrun. */
+uint64_t queue_memory_bytes(const char *text);
+uint32_t queue_time_seconds(const char *text);
+
 /* Returns the seconds of a time in one of Slurm's forms with ':' or '-', or 0. */
 double queue_clock_time_seconds(const char *text);
 

@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "cli/base/queue_options.h"
 #include "cli/slurm/command.h"
 #include "cli/slurm/fields.h"
 #include "cli/slurm/values.h"
 #include "cli/slurm/wrapper.h"
 #include "common/array.h"
+#include "common/number.h"
 #include "policy/queue/task_ranges.h"
 
 enum { DETAILS, ONELINER };
@@ -124,6 +126,62 @@ static void control(Mosix__Request q, const char *verb, const char *ids)
 	}
 }
 
+/* Returns false for a key that MOSIX cannot change. */
+static bool read_change(Mosix__Request *q, const char *key, const char *value)
+{
+	int64_t n;
+
+	if (!strcasecmp(key, "TimeLimit")) {
+		n = time_limit_parse(value);
+		q->has_time_limit = true;
+		q->time_limit = (uint32_t)n;
+	} else if (!strcasecmp(key, "ArrayTaskThrottle")) {
+		n = number_parse(value, 0, UINT32_MAX);
+		q->has_task_limit = true;
+		q->task_limit = (uint32_t)n;
+	} else if (!strcasecmp(key, "MinMemoryNode")) {
+		q->has_memory = true;
+		q->memory = queue_memory_bytes(value);
+		n = q->memory ? 0 : -1;
+	} else {
+		return false;
+	}
+	if (n < 0 || *value == '+')
+		fail("Invalid value: %s=%s", key, value);
+	return true;
+}
+
+static void update(char **words)
+{
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_UPDATE);
+	const char *ids = NULL;
+	struct job_list list;
+	struct err e;
+
+	for (; *words; words++) {
+		char *value = *words;
+		const char *key = strsep(&value, "=");
+
+		if (!strcasecmp(key, "JobId") || !strcasecmp(key, "Job"))
+			ids = value ? value : words[1] ? *++words : NULL;
+		else if (!value || !read_change(&q, key, value))
+			fail("MOSIX cannot update '%s', only a job's TimeLimit, MinMemoryNode and "
+			     "ArrayTaskThrottle",
+			     key);
+	}
+	if (!ids)
+		fail("update needs JobId=ID");
+	list = find_jobs(ids, 0);
+	if (!strchr(ids, '_'))
+		job_list_join_tasks(&list);
+	q.has_job = true;
+	for (const struct slurm_job *j = list.jobs; j < list.jobs + list.count; j++) {
+		q.job = j->array && (q.has_task_limit || !strchr(ids, '_')) ? j->array : j->job;
+		if (daemon_ask(&q, NULL, &e) < 0)
+			fail("cannot update job %llu: %s", id_of_job(j->job), e.text);
+	}
+}
+
 int scontrol_main(int argc, char **argv)
 {
 	char *v[ARRAY_SIZE(options)] = {0};
@@ -138,6 +196,10 @@ int scontrol_main(int argc, char **argv)
 		show(what, which ? which : words[2], v[ONELINER]);
 		return EXIT_SUCCESS;
 	}
+	if (!strcasecmp(verb, "update")) {
+		update(words + 1);
+		return EXIT_SUCCESS;
+	}
 	if (!strcasecmp(verb, "hold")) {
 		q.op = MOSIX__REQUEST_OP__OP_FREEZE;
 	} else if (!strcasecmp(verb, "release")) {
@@ -150,7 +212,8 @@ int scontrol_main(int argc, char **argv)
 		if (job_facts().id)
 			(void)signal(SIGTERM, SIG_IGN);
 	} else {
-		fail("cannot do '%s'; MOSIX has show job, show hostnames, show config, and hold, "
+		fail("cannot do '%s'; MOSIX has show job, show hostnames, show config, update, and "
+		     "hold, "
 		     "release or requeue with an ID",
 		     words[0] ? words[0] : "");
 	}

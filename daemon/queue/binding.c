@@ -15,6 +15,7 @@
 static struct known_copy {
 	const struct copy *copy;
 	bool is_bound;
+	uint32_t memory_mib; /* that it needed then */
 	UT_hash_handle hh;
 } *known;
 
@@ -32,6 +33,13 @@ static bool has_outgrown(const struct copy *c)
 	return c->need.memory_mib && copy_read_memory(c).bytes > (uint64_t)c->need.memory_mib << 20;
 }
 
+/* A job keeps its limit while it uses more than mosixctl update has left to it. */
+static bool is_settled(const struct known_copy *k, bool binds)
+{
+	return k->is_bound == binds &&
+	       (!binds || k->memory_mib == k->copy->need.memory_mib || has_outgrown(k->copy));
+}
+
 /* @is_new: the program has only just begun. */
 static void update(const struct copy *c, bool is_new)
 {
@@ -44,14 +52,16 @@ static void update(const struct copy *c, bool is_new)
 	int r;
 
 	/* An earlier daemon may have bound it. */
-	if (!c->need.cpus || (k ? k->is_bound == binds : !binds && !c->inherited))
+	if (!c->need.cpus || (k ? is_settled(k, binds) : !binds && !c->inherited))
 		return;
 	if (!k && (k = calloc(1, sizeof(*k)))) {
 		k->copy = c;
 		HASH_ADD_PTR(known, copy, k);
 	}
-	if (k)
+	if (k) {
 		k->is_bound = binds;
+		k->memory_mib = c->need.memory_mib;
+	}
 	memory_mib = binds && (is_new || !has_outgrown(c)) ? c->need.memory_mib : 0;
 	copy_cgroup(c, cgroup, sizeof(cgroup));
 	r = user_cgroup_limit_copy(cgroup, c->in_user_cgroup ? c->uid : 0, binds ? c->need.cpus : 0,

@@ -10,16 +10,14 @@
 #include "common/job_id.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
-#include "daemon/home/orders.h"
-#include "daemon/home/record.h"
 #include "daemon/home/signals.h"
 #include "daemon/home/user_settings.h"
 #include "daemon/queue/arrays.h"
 #include "daemon/queue/deputies.h"
 #include "daemon/queue/explain.h"
 #include "daemon/queue/parked.h"
-#include "daemon/queue/submit.h"
 #include "daemon/queue/turns.h"
+#include "daemon/queue/update.h"
 
 #define PAGE_ROWS 4000
 #define PAGE_BYTES (900u << 10) /* a forwarded reply holds 1 MiB */
@@ -111,44 +109,6 @@ uint64_t queue_job_of_pid(const struct client *asker, const struct requester *wh
 }
 
 /* ------------------------------------------------------------------ one job */
-
-/* Either of @w and @j may be NULL. */
-static int set_priority(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
-			int32_t priority, struct err *e)
-{
-	Mosix__QueueOptions now = MOSIX__QUEUE_OPTIONS__INIT;
-	bool by_root;
-
-	if (priority < -PRIORITY_MAX || priority > PRIORITY_MAX)
-		return err_set(e, -EINVAL, "a priority is a number from -%d to %d", PRIORITY_MAX,
-			       PRIORITY_MAX);
-	if (j && !j->spec->queue)
-		return err_set(e, -EINVAL, "job %s has no priority: it was started without --queue",
-			       jobid_str(j->id).s);
-	if (j)
-		now = *j->spec->queue;
-	else if (w)
-		now = waiting_options(w);
-	by_root = !uid || now.priority_by_root;
-	if (job_root_forbids(d, uid, now.priority_by_root && priority > now.priority,
-			     "set the job's priority", e))
-		return -EPERM;
-	if (w) {
-		w->record->has_priority_by_root = w->record->priority_by_root = by_root;
-		w->record->priority = priority;
-		w->record->rank = submit_rank(uid, priority);
-		turns_update(d, w);
-	}
-	if (j) {
-		j->spec->queue->has_priority_by_root = j->spec->queue->priority_by_root = by_root;
-		j->spec->queue->priority = priority;
-		j->spec->queue->rank = submit_rank(uid, priority);
-		(void)job_write_record(j);
-		job_send_settings(j);
-		parked_update(j);
-	}
-	return 0;
-}
 
 static int hold(struct mosixd *d, struct waiting_job *w, uint32_t uid, bool on, struct err *e)
 {
@@ -282,7 +242,7 @@ void queue_pass_to_tasks(struct mosixd *d, const struct requester *who, uint64_t
 	if (!w || !w->array || !may_control(who, w->record->uid) ||
 	    (m->op != MOSIX__REQUEST_OP__OP_KILL && m->op != MOSIX__REQUEST_OP__OP_FREEZE &&
 	     m->op != MOSIX__REQUEST_OP__OP_CONTINUE && m->op != MOSIX__REQUEST_OP__OP_PARK &&
-	     m->op != MOSIX__REQUEST_OP__OP_PRIORITY))
+	     m->op != MOSIX__REQUEST_OP__OP_UPDATE))
 		return;
 	/* A task that ends takes the place of the last one in the list. */
 	for (size_t i = w->array->open_count; i-- > 0;) {
@@ -366,8 +326,8 @@ bool queue_answer(struct mosixd *d, const struct requester *who, uint64_t job,
 	}
 	if (j && j->spec->queue && asks_to_end(m))
 		note_order_to_end(j, m);
-	if (m->op == MOSIX__REQUEST_OP__OP_PRIORITY)
-		r = set_priority(d, w, j, who->uid, m->priority, &e);
+	if (m->op == MOSIX__REQUEST_OP__OP_UPDATE)
+		r = queue_update(d, w, j, who->uid, m, &e);
 	else if (waits)
 		r = control_waiting(d, w, who->uid, m, &e);
 	else if (w && job_is_starting(j) && asks_to_end(m))

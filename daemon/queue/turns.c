@@ -498,8 +498,8 @@ static int bind_request(const struct waiting_job *w, Mosix__JobSpec *s, struct e
 	struct need asked;
 
 	s->job = w->record->job;
-	msg_free(s->queue);
-	s->queue = msg_copy(&options.base);
+	if (!waiting_adapt(w, s))
+		return err_sys(e, -ENOMEM, "cannot describe the job");
 	asked = need_of_spec(s);
 	if (memcmp(&asked, &granted, sizeof(asked)) != 0 ||
 	    ((options.gpus || options.nodes > 1) && !s->resident) ||

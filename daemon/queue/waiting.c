@@ -646,15 +646,30 @@ static bool fit_to_task(Mosix__JobSpec *s, const struct waiting_job *w)
 	return name_output(s, index);
 }
 
+bool waiting_adapt(const struct waiting_job *w, Mosix__JobSpec *s)
+{
+	const Mosix__QueueOptions options = waiting_options(w);
+	const Mosix__WaitingJob *m = w->record;
+
+	s->has_time_limit = m->time_limit != 0;
+	s->time_limit = m->time_limit;
+	if (need_of_spec(s).memory_mib != m->memory_mib) {
+		s->has_memory_hint = true;
+		s->memory_hint = (uint64_t)m->memory_mib << 20;
+	}
+	if (m->checkpoint_every && s->checkpoint_every)
+		s->checkpoint_every = m->checkpoint_every;
+	msg_free(s->queue);
+	s->queue = msg_copy(&options.base);
+	return s->queue;
+}
+
 Mosix__JobStart *waiting_request(const struct waiting_job *w)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *m =
 		samples_expand(&find_user(w->record->uid)->samples, w->record);
-	const Mosix__QueueOptions options = waiting_options(w);
 
 	if (!m || !m->spec || ((w->array || w->record->array_job) && !fit_to_task(m->spec, w)))
 		return NULL;
-	msg_free(m->spec->queue);
-	m->spec->queue = msg_copy(&options.base);
-	return m->spec->queue ? steal_ptr(m) : NULL;
+	return waiting_adapt(w, m->spec) ? steal_ptr(m) : NULL;
 }

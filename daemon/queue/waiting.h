@@ -96,6 +96,8 @@ void waiting_save_success(uint64_t job);
 uint64_t waiting_hurry(void);
 void waiting_remove(struct waiting_job *w);
 
+/* Gives @s the job's present options. Returns false if memory runs out. */
+bool waiting_adapt(const struct waiting_job *w, Mosix__JobSpec *s);
 /* Returns the request with the job's present options, or NULL. The caller frees it. */
 Mosix__JobStart *waiting_request(const struct waiting_job *w);
 /* The result borrows from @w. */

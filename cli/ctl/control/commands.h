@@ -19,6 +19,7 @@ int ctl_freeze(struct ctl *ctl);
 int ctl_continue(struct ctl *ctl);
 int ctl_park(struct ctl *ctl);
 int ctl_priority(struct ctl *ctl);
+int ctl_update(struct ctl *ctl);
 int ctl_drain(struct ctl *ctl);
 int ctl_undrain(struct ctl *ctl);
 int ctl_block(struct ctl *ctl);

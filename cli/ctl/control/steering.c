@@ -445,7 +445,7 @@ int ctl_park(struct ctl *ctl)
 
 int ctl_priority(struct ctl *ctl)
 {
-	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_PRIORITY);
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_UPDATE);
 
 	if (!ctl->argc || !queue_priority_parse(ctl->argv[0], &q.priority))
 		return ctl_usage("priority needs a number from %d to %d, followed by jobs",
@@ -454,4 +454,32 @@ int ctl_priority(struct ctl *ctl)
 	ctl->argv++;
 	ctl->argc--;
 	return ctl_control_jobs(ctl, q, "priority");
+}
+
+int ctl_update(struct ctl *ctl)
+{
+	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_UPDATE);
+	const int64_t tasks = ctl->at_once ? number_parse(ctl->at_once, 0, UINT32_MAX) : 0;
+
+	q.has_time_limit = ctl->time_limit != NULL;
+	q.has_memory = ctl->memory != NULL;
+	q.has_task_limit = ctl->at_once != NULL;
+	q.has_checkpoint_every = ctl->interval != NULL;
+	q.task_limit = (uint32_t)tasks;
+	if (!ctl->time_limit && !ctl->memory && !ctl->at_once && !ctl->interval)
+		return ctl_usage("update needs --time-limit, --memory, --at-once or "
+				 "--checkpoint-every");
+	/* Users of Slurm would mean minutes, and end a running job by that. */
+	if (ctl->time_limit && number_parse(ctl->time_limit, 0, UINT32_MAX) >= 0)
+		return ctl_usage("give the time limit a unit, like 90s or 90m, or write none");
+	if (ctl->time_limit && strcmp(ctl->time_limit, "none") != 0 &&
+	    !(q.time_limit = queue_time_seconds(ctl->time_limit)))
+		return ctl_usage(QUEUE_BAD_TIME, ctl->time_limit);
+	if (ctl->memory && !(q.memory = queue_memory_bytes(ctl->memory)))
+		return ctl_usage(QUEUE_BAD_MEMORY, ctl->memory);
+	if (ctl->interval && !(q.checkpoint_every = queue_time_seconds(ctl->interval)))
+		return ctl_usage(QUEUE_BAD_TIME, ctl->interval);
+	if (tasks < 0)
+		return ctl_usage("--at-once needs a number of tasks, or 0 for no limit");
+	return ctl_control_jobs(ctl, q, "update");
 }

@@ -56,7 +56,8 @@ struct ctl {
 	bool follow;         /* logs */
 	bool history;        /* nodes */
 	const char *queued;  /* ps --max-waiting */
-	int argc;            /* the arguments left after subcommand and options */
+	const char *time_limit, *memory, *at_once, *interval; /* update */
+	int argc; /* the arguments left after subcommand and options */
 	char **argv;
 	json_t *warnings;  /* set by ctl_ask_cancellable() */
 	struct chan *chan; /* set by ctl_connect() */

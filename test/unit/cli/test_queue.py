@@ -341,7 +341,7 @@ def pages():
 
 def chosen_jobs():
     """The last of the jobs ends before the command reaches it."""
-    for line, op, jobs in (("kill --name a", "OP_KILL", [3, 1, 4, 2]), ("priority -5 --waiting", "OP_PRIORITY", [3, 5]),
+    for line, op, jobs in (("kill --name a", "OP_KILL", [3, 1, 4, 2]), ("priority -5 --waiting", "OP_UPDATE", [3, 5]),
                            ("wait --waiting --name [ab]", "OP_WAIT", [3, 5]), ("park --name c", "OP_PARK", [])):
         c = Command(CTL, *line.split())
         c.answer_nodes()
