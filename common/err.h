@@ -29,6 +29,7 @@ enum cause {
 	CAUSE_DENIED,        /* criu has got EACCES */
 	CAUSE_KERNEL,        /* no criu works with the node's kernel */
 	CAUSE_UNTESTED_CRIU, /* the node's criu is too new */
+	CAUSE_FILES,         /* the job's files differ from its checkpoint */
 };
 
 struct err {

@@ -7,7 +7,7 @@ mosix-checkpoints - saving jobs to files, and restoring them
 # EXAMPLES
 
 ```
-mosix-run -o log --checkpoint-every 10m --recover ./simulate
+mosix-run -d -o log --checkpoint-every 10m ./simulate
 mosixctl checkpoint 1.17 run.ckpt
 mosixctl checkpoint --verify run.ckpt
 mosix-run -d --restore run.ckpt
@@ -39,7 +39,7 @@ A restore brings back the job's processes, its memory, and its position in each 
 your files. For a detached job, these lines go to its output and to *mosixctl explain*.
 
 A job with *--checkpoint-every* goes on saving. From the latest checkpoint of its series it continues that series, and
-otherwise it begins _mosix-JOB.ckpt_.
+otherwise it begins _mosix-JOB.ckpt_ or your *--checkpoint-file*.
 
 The restore also brings back the job's own _/dev/shm_ and System V objects (*--own-shm* and *--own-ipc* in *mosix-run*(1)).
 
@@ -56,12 +56,13 @@ _/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. An upgrade keeps that file, and r
 
 # RECOVERY
 
-With *--recover*, home restores the job if the job's node reboots or stays unreachable. If the job has finished there
+Home restores a detached job with *--checkpoint-every* if its node reboots or stays unreachable. If the job has finished there
 but home has not heard of it, its last part runs again. A job that has no checkpoint yet is lost. While home is down, nobody restores the job.
 
-A recovery may have to wait, and *mosixctl explain* says why. End the wait with *mosixctl kill -KILL* before you
-restore the job by hand. Home gives up after three recoveries without a new checkpoint, and if it cannot undo the job's
-changes to files. The job then counts as lost, and you can restore it by hand.
+A recovery may have to wait for a node, or for you if it cannot undo the job's changes to files. *mosixctl explain* says
+why. Then mend the files and use *mosixctl continue*, or give *--roll-back* or *--overwrite* to *mosixctl update*. End the
+wait with *mosixctl kill -KILL* before you restore the job by hand. Home gives up after three recoveries without a new
+checkpoint.
 
 # FILES OF THE JOB
 
@@ -70,7 +71,7 @@ A checkpoint holds the files that the job has open or mapped, and its programs a
 
 A restored job repeats all that it did after the checkpoint. So the restore first undoes the job's changes:
 
-- It puts back those of your files that are gone.
+- It puts back the saved files that are gone, and resets the job's private temporary files.
 - It cuts off what the job has appended to a file, and keeps that part beside it as _.NAME.later-N_. This covers standard
   output and error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
 - It renames the job's newer files and directories to _.NAME.later-N_.
@@ -84,14 +85,18 @@ misses later security fixes.
 
 If the restore finds any other change, it names the files, changes nothing and fails. Such changes are:
 
-- a file that the job has removed, renamed or rewritten, unless the checkpoint holds it as an open or temporary file;
-- a file of the job that another program has written too, or has open for writing;
+- a file that the job has rewritten, removed, linked or renamed; it may have renamed a new file over an old one;
+- a file of the job that another program has written too, or has open for writing. Files below the working directory that
+  changed before the first checkpoint count as the job's. A failed restore's message in the job's output counts too;
+- a closed file to which the job has appended, if home did not know its length. Home knows the visible files below the
+  working directory, and those that the job has written between earlier checkpoints;
+- any file that the job has written, if 64 later checkpoints or the restore of an earlier one lie in between;
 - after a power cut at home, a file that was written in the last seconds; *--roll-back* cuts it nevertheless;
 - at a new home, and on NFS, ZFS, overlayfs or a subvolume of btrfs, a file to which the job has appended.
 
 *--overwrite* then goes on with the files as they are, so lines may appear twice. Together with *--roll-back*, the restore
 first undoes as much as it can. That suits a program that rewrites a status file and appends its results. Neither keeps a
-copy of what the job writes over.
+copy of what the job writes over. Both options also hold for the job's later recoveries.
 
 In the places of the last item, and after a power cut, the restore may miss changes to closed files, and warns of that.
 Files may then also lack data from before the checkpoint, unless the job had called *fsync*(2).
@@ -99,8 +104,8 @@ Files may then also lack data from before the checkpoint, unless the job had cal
 ## Temporary files
 
 A checkpoint also holds the files and directories that the job has made and closed in _/tmp_,
-_/var/tmp_, _/dev/shm_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. With
-*--roll-back* it resets only those that are temporary and private, as *mktemp*(1) makes them.
+_/var/tmp_, _/dev/shm_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. It
+resets only those that are temporary and private, as *mktemp*(1) makes them.
 
 The checkpoint finds these files by their names in the job's memory. It may miss a name that the job computes anew,
 without a warning, so keep such files in a directory from *mktemp -d*. It may also save a file that the job only

@@ -21,7 +21,7 @@ mosix-run ./simulate >result                # on the best node
 mosix-run --spread make -j40                # on all nodes
 mosix-run -d --cpus 4 -m 8G ./simulate      # when there is room
 mosix-run --array 1-100 ./fit               # 100 times
-mosix-run -o log --checkpoint-every 1h --recover ./simulate
+mosix-run -d -o log --checkpoint-every 1h ./simulate
 ```
 
 # OPTIONS
@@ -86,11 +86,11 @@ Options end at _PROGRAM_. Most users need only those of the first three sections
 	it. The job appends, as with *>>*, until it seeks on descriptor 1 or 2. With *--array*, _FILE_ needs *%a* for the task's index.
 
 *--checkpoint-every* _TIME_
-	Save the job at this interval, such as _10m_ or _1h30m_. See *mosix-checkpoints*(7).
+	Save the job at this interval, such as _10m_ or _1h30m_. If the node of a detached job dies, the job
+	goes on from its last checkpoint. See *mosix-checkpoints*(7).
 
 *--recover*
-	With *--checkpoint-every*: if the job's node dies, resume the job from its last checkpoint on another
-	node. Implies *--detach*.
+	With *--checkpoint-every*: the same as *--detach*.
 
 *--restore* _FILE_
 	Start a new job from the checkpoint _FILE_. It keeps the saved job's network, its ports, and
@@ -167,7 +167,8 @@ and free memory.
 
 *--retry* _N_
 	If the job fails or is lost, start it again, up to _N_ times. It keeps its number and appends to its
-	output. A job that you have killed does not start again. Implies *--queue* and *--detach*.
+	output. A job that you have killed does not start again, and a lost one with a checkpoint goes on from that.
+	Implies *--queue* and *--detach*.
 
 *--copy-script*[=_FILE_]
 	Run a copy of the script as it is now, so that you can change the script while the job waits. The
@@ -201,11 +202,11 @@ and free memory.
 	Let each checkpoint hold up to _SIZE_ of the job's files, programs and libraries (default 512M).
 
 *--roll-back*
-	With *--restore* or *--recover*: give the job's open files the contents that they had at the checkpoint. The
+	For a restore or recovery: give the job's open files the contents that they had at the checkpoint. The
 	replaced contents remain in _.NAME.replaced-N_.
 
 *--overwrite*
-	With *--restore* or *--recover*: go on even if some changes to the job's files cannot be undone. See
+	For a restore or recovery: go on even if some changes to the job's files cannot be undone. See
 	*mosix-checkpoints*(7).
 
 *--new-home*

@@ -109,10 +109,10 @@ file often, or maps or duplicates it.
 # CHECKPOINTS
 
 ```
-mosix-run --spread --checkpoint-every 10m --recover make -j40
+mosix-run --spread -d --checkpoint-every 10m make -j40
 ```
 
-A checkpoint of the parent job holds the whole family, and *--restore* brings it back. With *--recover*, the loss
+A checkpoint of the parent job holds the whole family, and *--restore* brings it back. If it is detached, the loss
 of any member takes all of them back to the last checkpoint, or ends them if there is none yet.
 
 Each child goes to a file _FILE_*.child-*_ID_, and the family stands still until those are on disk. Copy them
@@ -127,7 +127,7 @@ _/dev/shm_ only with *--roll-back*. It never resets System V semaphores or messa
 
 - The parent job never moves, not even for a drain.
 - A family has no *--net* and no GPU, and is never parked.
-- Without *--recover*, the children on a node that dies look killed by SIGKILL.
+- In a family that is not recovered, the children on a node that dies look killed by SIGKILL.
 - Send SIGKILL to a child from inside the job. From outside it hits the deputy, and the child's last output is lost.
 - To other processes, _/proc_ shows neither the CPU time nor the memory of a child. The parent job sees its deputy there.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.

@@ -171,8 +171,11 @@ whose home is this node. They also filter the list of *ps*.
 *priority* [*-j*] _N_ _JOB_...
 	Change the *--priority* of jobs from the queue.
 
-*update* [*-j*] [*--time-limit* _TIME_|*none*] [*-m*|*--memory* _SIZE_] [*--at-once* _N_] [*--checkpoint-every* _TIME_] _JOB_...
-	Change these options of *mosix-run*(1) for waiting or running jobs. *--at-once* is the *%*_N_ of an array; 0 lifts it.
+*update* [*-j*] _OPTION_... _JOB_...
+	Change *--time-limit*, *--memory* or *--checkpoint-every* of *mosix-run*(1) for waiting or running jobs, or add
+	*--roll-back* or *--overwrite* for their recovery. The time limit may be *none*. *--at-once* _N_ sets the *%*_N_ of an
+	array, and 0 lifts it.
+
 	Once a job of the queue has started, only root can give it more time or memory. If a running job had no time limit,
 	its time counts from now. A job that was started without checkpoints cannot get them.
 
@@ -343,8 +346,11 @@ restart of the daemon.
 
 ## Others
 
-*--now*, *--verify*, *--info*, *--roll-back*, *--time-limit*, *-m*, *--memory*, *--at-once*, *--checkpoint-every*
+*--now*, *--verify*, *--info*, *--roll-back*
 	See *usage* and *checkpoint*.
+
+*--time-limit*, *-m*, *--memory*, *--at-once*, *--checkpoint-every*, *--overwrite*
+	See *update*.
 
 *--mode* *live*|*stop*
 	Override _live_ in *mosixd.conf*(5).

@@ -36,8 +36,9 @@ static bool is_of_job(const struct checkpoint_file *f, const Mosix__JobSpec *spe
 {
 	const Mosix__CheckpointHead *head = f->head.fields;
 
-	/* A home that was installed anew repeats the job numbers of the former one. */
-	return (!f->is_of_other_home && head->spec->job == spec->job) ||
+	/* A home that was installed anew repeats job numbers, and so does each try of a job. */
+	return (!f->is_of_other_home && head->spec->job == spec->job &&
+		head->spec->first_start_usec == spec->first_start_usec) ||
 	       (spec->restore_id.len == CHECKPOINT_ID_SIZE &&
 		memcmp(head->id.data, spec->restore_id.data, CHECKPOINT_ID_SIZE) == 0);
 }

@@ -254,7 +254,8 @@ static int make_plan(void *arg)
 		return err_sys(&l->store->err, r, "cannot compare the job's files");
 	for (size_t i = 0; i < list->n_files; i++)
 		if (list->files[i]->action == KEPT_REFUSE)
-			return err_set(&l->store->err, -ESTALE, "%s", list->files[i]->remark);
+			return err_because(&l->store->err, -ESTALE, CAUSE_FILES, "%s",
+					   list->files[i]->remark);
 	return 0;
 }
 

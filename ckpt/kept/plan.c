@@ -359,10 +359,12 @@ static enum kept_action action_after_boot(const struct kept_restore *restore, co
 	return KEPT_REFUSE;
 }
 
-/* A recovery also sets aside a file that would otherwise cost the job. */
+/* Nobody else uses a private temporary file. A recovery also sets aside a file that would otherwise
+ * cost the job. */
 static bool wants_roll_back(const struct kept_restore *restore, const Kept__File *f)
 {
-	if (restore->rolls_back || kept_is_own_semaphore(f))
+	if (restore->rolls_back || kept_is_own_semaphore(f) ||
+	    (f->uses & KEPT_OWN && !restore->overwrites))
 		return true;
 	return restore->recovers && f->state == KEPT_REPLACED && f->uses & KEPT_WRITES &&
 	       !is_part_of_database(restore, f);

@@ -293,10 +293,8 @@ static int publish(const struct put_back *p, struct work *w, int dir, struct err
 	w->has_name = true;
 	f->new_inode = file_inode(st.st_ino);
 	if (w->beside && f->action == KEPT_ROLL_BACK)
-		kept_list_tell(p->restore->list, !p->restore->rolls_back,
-			       "%.300s is rolled back%s; its later contents are in %s", f->path,
-			       p->restore->rolls_back ? ""
-						      : ", because its replacement " KEPT_MISMATCH,
+		kept_list_warn(p->restore->list,
+			       "%.300s is rolled back; its later contents are in %s", f->path,
 			       beside_name(w).s);
 	return 0;
 }

@@ -124,7 +124,7 @@ static const struct subcommand subcommands[] = {
 	 "Sets the priority of jobs that were started with --queue, from -100 to 100. Your\n"
 	 "job with the highest one goes first, and may park one with a lower priority.",
 	 "mosixctl priority 10 1.17\nmosixctl priority -5 --name night"},
-	{"update", ctl_update, "j:m*&" CTL_CHOICE, "PID|JOB...", "change the limits of jobs",
+	{"update", ctl_update, "j:m*&0^" CTL_CHOICE, "PID|JOB...", "change the limits of jobs",
 	 "Changes what mosix-run or sbatch has set for waiting or running jobs. Once a job\n"
 	 "of the queue has started, only root can give it more time or memory.",
 	 "mosixctl update --time-limit 2d 1.17\nmosixctl update --at-once 20 1.18"},

@@ -14,6 +14,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/array.h"
 #include "common/job_id.h"
 #include "daemon/accounts/accounts.h"
 #include "daemon/api/check_request.h"
@@ -148,6 +149,7 @@ static void do_freeze(struct job *j, const struct requester *who, bool on)
 	struct err e;
 	int r = job_freeze(j, on, &e);
 
+	j->checkpoints.awaits_user &= on;
 	reply_result(j->d, who, r, &e);
 }
 
@@ -155,11 +157,17 @@ static void do_freeze(struct job *j, const struct requester *who, bool on)
 static void explain_lost(struct job *j, const struct requester *who)
 {
 	Mosix__GuestCheckResult m = MOSIX__GUEST_CHECK_RESULT__INIT;
-	char *reason = (char *)"It has been lost, and waits for its recovery.";
+	char *reasons[] = {
+		(char *)"It has been lost, and waits for its recovery.",
+		j->end.reason,
+		(char *)"Mend those files and use mosixctl continue, or give the option to "
+			"mosixctl "
+			"update. mosixctl kill -KILL ends the job.",
+	};
 
 	m.job = j->id;
-	m.n_reasons = 1;
-	m.reasons = &reason;
+	m.n_reasons = j->checkpoints.awaits_user ? ARRAY_SIZE(reasons) : 1;
+	m.reasons = reasons;
 	explain_answer(j->d, j, who, &m);
 }
 

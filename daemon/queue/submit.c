@@ -78,9 +78,8 @@ static int check_options(const Mosix__JobStart *m, struct err *e)
 			       s->private_mount);
 	if (!has_valid_shape(m) || q->base.n_unknown_fields || q->cpus > NEED_CPUS_MAX ||
 	    q->priority > PRIORITY_MAX || q->priority < -PRIORITY_MAX || q->n_after > AFTER_MAX ||
-	    q->retries > RETRIES_MAX ||
-	    (q->retries && (!s->detach || s->recover || s->restore_file)) || s->automatic ||
-	    (s->detach && (s->n_descriptors || is_oversized(*s))) ||
+	    q->retries > RETRIES_MAX || (q->retries && (!s->detach || s->restore_file)) ||
+	    s->automatic || (s->detach && (s->n_descriptors || is_oversized(*s))) ||
 	    (s->network && s->network->service))
 		return err_set(e, -EINVAL, "the job's options for the queue are not valid");
 	return 0;

@@ -118,6 +118,11 @@ static void update_started(struct job *j, uint32_t uid, const Mosix__Request *m)
 		s->checkpoint_every = m->checkpoint_every;
 		j->checkpoints.due_usec = 0;
 	}
+	if (m->roll_back || m->overwrite) {
+		s->has_roll_back = s->roll_back |= m->roll_back;
+		s->has_overwrite = s->overwrite |= m->overwrite;
+		j->checkpoints.awaits_user = false;
+	}
 	(void)job_write_record(j);
 	job_send_settings(j);
 	parked_update(j);
@@ -132,6 +137,9 @@ int queue_update(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_
 
 	if (r == 0 && m->has_priority)
 		r = check_priority(d, s, uid, m->priority, e);
+	if (r == 0 && (m->roll_back || m->overwrite) && !(j && s->recover))
+		r = err_set(e, -EINVAL, "job %s has no checkpoint from which it could be recovered",
+			    jobid_str(s->job).s);
 	if (r == 0 && j)
 		r = check_started(j, uid, m, e);
 	if (r == 0 && start && m->has_memory) {

@@ -829,16 +829,19 @@ recovered() { # FILE OUTPUT ARGUMENT...
 	has "$1" 2
 	wait_for 30 output_matches "$2"
 }
-not_recovered() { # FILE REASON ARGUMENT...
-	recover "${@:3}"
-	assert_match "$(fails here mosixctl wait "$job" 2>&1)" "recovery failed: .*$1 $2.*--overwrite"
+waits() { # FILE REASON OPTION RESULT ARGUMENT...
+	recover "${@:5}"
+	wait_for 30 here sh -c "mosixctl explain $job | tr -s '\\n ' ' ' | grep '$1 $2.*mosixctl update'"
 	has "$1" 2
+	here mosixctl update "$3" "$job"
+	run_out
+	has "$1" "$4"
 }
 try "--recover puts back and rolls back too" recovered count 'count is rolled back.*puts back [^ ]*/scratch' "${counts[@]}" --roll-back
-try "without --roll-back it fails" not_recovered count 'has changed' "${counts[@]}"
+try "without --roll-back it waits for that option" waits count 'has changed' --roll-back 2 "${counts[@]}"
 try "--recover sets aside the file by which the job has replaced an open one" \
 	recovered state 'state is rolled back.*in .state.replaced-1' 'echo 1 >state; exec 3<>state' "$replaces"
-try "it fails if the job has replaced a closed one" not_recovered state 'was replaced' 'echo 1 >state' "$replaces"
+try "it waits if the job has replaced a closed one" waits state 'was replaced' --overwrite 3 'echo 1 >state' "$replaces"
 
 replaced_database() {
 	local file

@@ -90,6 +90,46 @@ inbox() {
 }
 try "no result is cut off if its input stays filed away, and --overwrite undoes nothing then" inbox
 
+temporary_and_empty() {
+	assert_eq "$(script <<-'SH'
+		mosix-run -n n1 bash -c 't=$(mktemp); exec 3<>$t; : >rows
+			for g in 1 2; do echo $(($(cat $t) + 1)) 1<>$t; gate $g; cat $t >>rows; done; rm $t' &
+		go_beyond $!; end $!; pass 2
+		mosix-run --restore saved 2>/dev/null; show rows
+	SH
+	)" 'rows: 1 2'
+}
+try "a private temporary file is reset, and a file that was empty is cut" temporary_and_empty
+
+newer_after_older() {
+	assert_match "$(script <<-'SH'
+		mkdir work results; cd work
+		mosix-run -n n1 bash -c 'gate 1; [ ! -e ../skip ] || exit 0; echo 1 >../results/r; gate 2; echo 2 >>../results/r' &
+		go_beyond $!; save $! saved-later; end $!; pass 2; : >../skip
+		mosix-run --restore saved 2>/dev/null
+		top=.. refused --restore saved-later
+	SH
+	)" 'results/r.*as they are$'
+}
+try "the restore of an older checkpoint makes a newer one doubtful" newer_after_older
+
+recovery_waits() {
+	local job
+	job=$(script <<-'SH'
+		job=$(mosix-run -d -n n2 -o out --retry 1 --checkpoint-every 1h --checkpoint-file saved \
+			bash -c 'for g in 1 2; do echo $g; echo $g >>log; gate $g; done')
+		go_beyond "$job"; echo other >>log; echo "$job"
+	SH
+	)
+	lose_guests n2
+	wait_for 30 lab sh n1 sh -c "mosixctl explain $job | tr -s '\\n ' ' ' | grep 'recovery waits for you.*written to /.*/log'"
+	assert_eq "$(script "$job" <<-'SH'
+		mv log shared; pass 2; mosixctl continue "$1"; mosixctl wait "$1" &>/dev/null; sed -i /^mosix/d out; show out log shared
+	SH
+	)" $'out: 1 2\nlog: 1 2\nshared: 1 2 other'
+}
+try "a lost job with a retry goes on from its checkpoint, once its user has mended a file" recovery_waits
+
 # The write tracker looks for the new file's directory on all local disks, while writes through /mfs wait.
 disk_below_dead_server() {
 	local job
@@ -244,7 +284,7 @@ removed_by_thread() {
 }
 
 forgotten_checkpoint() {
-	keeps "$1" 'write over out' <<-'SH'
+	keeps "$1" 'cannot tell what the job has written to out' <<-'SH'
 		run 'gate 1; gate 2; [ -e skip ] || echo result >out'; save $! older; pass 1; await 2; save $! saved
 		: >skip; pass 2; wait $!; mosix-run --restore older 2>/dev/null; rm skip
 		mosix-run --restore saved 2>/dev/null; echo NOTE >>out

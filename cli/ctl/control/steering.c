@@ -466,9 +466,11 @@ int ctl_update(struct ctl *ctl)
 	q.has_task_limit = ctl->at_once != NULL;
 	q.has_checkpoint_every = ctl->interval != NULL;
 	q.task_limit = (uint32_t)tasks;
-	if (!ctl->time_limit && !ctl->memory && !ctl->at_once && !ctl->interval)
-		return ctl_usage("update needs --time-limit, --memory, --at-once or "
-				 "--checkpoint-every");
+	q.has_roll_back = q.roll_back = ctl->roll_back;
+	q.has_overwrite = q.overwrite = ctl->overwrite;
+	if (!ctl->time_limit && !ctl->memory && !ctl->at_once && !ctl->interval &&
+	    !ctl->roll_back && !ctl->overwrite)
+		return ctl_usage("update needs an option that says what to change");
 	/* Users of Slurm would mean minutes, and end a running job by that. */
 	if (ctl->time_limit && number_parse(ctl->time_limit, 0, UINT32_MAX) >= 0)
 		return ctl_usage("give the time limit a unit, like 90s or 90m, or write none");

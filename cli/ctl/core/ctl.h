@@ -44,7 +44,8 @@ struct ctl {
 	bool trace;          /* migrate */
 	bool verify;         /* checkpoint */
 	bool info;           /* checkpoint */
-	bool roll_back;      /* checkpoint */
+	bool roll_back;      /* checkpoint, update */
+	bool overwrite;      /* update */
 	bool openmetrics;    /* metrics */
 	const char *mode;    /* migrate */
 	const char *by;      /* usage */

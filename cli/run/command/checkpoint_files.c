@@ -46,13 +46,14 @@ static void go_on_saving(const struct run_checkpoint *c, struct run_opts *o)
 	if (o->checkpoint_every || !saved->checkpoint_every)
 		return;
 	o->checkpoint_every = saved->checkpoint_every;
-	o->keep = saved->checkpoint_keep;
+	o->keep = o->keep ? o->keep : saved->checkpoint_keep;
+	o->recover = o->detach;
 	if (!o->has_keep_files) {
 		o->has_keep_files = saved->has_keep_files;
 		o->keep_files_bytes = saved->keep_files;
 	}
-	if (saved->checkpoint_file && realpath(saved->checkpoint_file, latest) &&
-	    strcmp(latest, c->restore) == 0)
+	if (!o->checkpoint_file && saved->checkpoint_file &&
+	    realpath(saved->checkpoint_file, latest) && strcmp(latest, c->restore) == 0)
 		o->checkpoint_file = saved->checkpoint_file;
 }
 
@@ -92,7 +93,9 @@ static int prepare_restore(struct run_checkpoint *c, struct run_opts *o, struct 
 
 int run_checkpoint_prepare(struct run_checkpoint *c, struct run_opts *o, struct err *e)
 {
-	int r = o->checkpoint_every ? prepare_series(c, o, e) : 0;
+	const int r = o->restore ? prepare_restore(c, o, e) : 0;
 
-	return r == 0 && o->restore ? prepare_restore(c, o, e) : r;
+	if (r == 0 && run_opts_lack_series(o))
+		return err_set(e, -EINVAL, RUN_NO_SERIES);
+	return r == 0 && o->checkpoint_every ? prepare_series(c, o, e) : r;
 }

@@ -373,8 +373,7 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{o->same_output && !o->restore, "--same-output needs --restore"},
 		{o->restore && o->wait_all,
 		 "--restore takes no --wait-all: the job keeps its own choice"},
-		{!o->checkpoint_every && (o->keep || o->checkpoint_file || o->recover),
-		 "--keep, --checkpoint-file and --recover need --checkpoint-every"},
+		{!o->restore && run_opts_lack_series(o), RUN_NO_SERIES},
 		{o->checkpoint_file && !*basename(o->checkpoint_file),
 		 "--checkpoint-file needs the name of a file"},
 		{o->home && o->node, "--home and --node exclude each other"},
@@ -398,8 +397,8 @@ static void check_options(struct argp_state *state, const struct run_opts *o)
 		{o->replicas && (o->restore || o->checkpoint_every),
 		 "--replicas starts copies anew and takes no checkpoint options"},
 		{o->replicas && o->queue, "--replicas and --queue exclude each other"},
-		{queue.message.retries && (o->recover || o->restore),
-		 "--retry excludes --recover and --restore, because it starts the program anew"},
+		{queue.message.retries && o->restore,
+		 "--retry excludes --restore, because it starts the program anew"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
@@ -522,6 +521,7 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		o->memory = queue.memory;
 		o->time_limit = queue.time_limit;
 		o->on_end = queue.on_end;
+		o->recover |= o->detach && o->checkpoint_every;
 		check_options(state, o);
 		return 0;
 	default:

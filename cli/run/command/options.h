@@ -105,4 +105,11 @@ struct run_opts {
 /* Parses the command line. Exits if it is wrong or asks for help. */
 void run_opts_parse(struct run_opts *ret, int argc, char **argv);
 
+#define RUN_NO_SERIES "--keep, --checkpoint-file and --recover need --checkpoint-every"
+
+static inline bool run_opts_lack_series(const struct run_opts *o)
+{
+	return !o->checkpoint_every && (o->keep || o->checkpoint_file || o->recover);
+}
+
 #endif

@@ -243,6 +243,19 @@ static void tell_of_wait(struct job *j, const char *why)
 	deputy_send_notice(j, e.text);
 }
 
+static void await_user(struct job *j, const char *why)
+{
+	struct err e;
+
+	err_set(&e, 0, "its recovery waits for you (see mosixctl explain %s): %s",
+		jobid_str(j->id).s, why);
+	deputy_send_notice(j, e.text);
+	job_end(j, NULL, why);
+	j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
+	j->checkpoints.awaits_user = true;
+	job_send_kill(j);
+}
+
 void recovery_await_node_for_child(struct job *root, Mosix__NodeInfo **cpu)
 {
 	if (!job_awaits_recovery(root) || family_restore_has_node(root, *cpu))
@@ -269,6 +282,8 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		job_end(j, NULL, m->text);
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 		job_send_kill(j);
+	} else if (m->error && m->text && m->cause == CAUSE_FILES && may_recover(j)) {
+		await_user(j, m->text);
 	} else if (m->refused) {
 		job_end(j, NULL, m->text);
 		/* A refusal does not count as a try: wait until a node takes the job. */
@@ -400,6 +415,8 @@ void recovery_choose_node(struct job *j)
 	const Mosix__NodeInfo *awaited = j->checkpoints.awaited_cpu;
 	const struct node *n;
 
+	if (j->checkpoints.awaits_user)
+		return;
 	/* Each try would restore the root, and set aside the files that it has changed. */
 	if (awaited && !family_restore_has_node(j, awaited)) {
 		tell_of_wait(j, "No node that takes guests has the CPU that a child needs");

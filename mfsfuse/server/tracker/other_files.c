@@ -10,7 +10,7 @@
 
 struct search {
 	struct plan *p;
-	struct path_set judged, at_risk, aside, cleared;
+	struct path_set judged, at_risk, undone, cleared;
 	size_t names;
 };
 
@@ -22,6 +22,11 @@ static bool is_judged(const struct plan *p, const struct step *s)
 static bool is_at_risk(const struct plan *p, const struct step *s)
 {
 	return s->keep == KEEP_IMPOSSIBLE;
+}
+
+static bool is_undone(const struct plan *p, const struct step *s)
+{
+	return s->verdict == VERDICT_CUT || plan_sets_aside(p, s);
 }
 
 static int list_steps(const struct plan *p,
@@ -46,7 +51,7 @@ static void add_scratch_file(const struct search *k, const struct witness_file *
 
 	if ((r < 0 && r != -EREMOTE) ||
 	    path_set_has(f->offset ? &k->judged : &k->at_risk, file.path) ||
-	    path_set_has(&k->aside, file.path))
+	    path_set_has(&k->undone, file.path))
 		return;
 	if (f->offset)
 		plan_add_file(k->p, f->offset, &file,
@@ -89,7 +94,7 @@ static int add_cleared(struct search *k)
 	int r = list_steps(k->p, is_at_risk, &k->at_risk);
 
 	for (size_t i = 0; r == 0 && i < k->p->of_log; i++)
-		if (k->p->steps[i].may_be_cleared && !path_set_has(&k->aside, k->p->steps[i].path))
+		if (k->p->steps[i].may_be_cleared && !path_set_has(&k->undone, k->p->steps[i].path))
 			r = path_set_add(&k->cleared, k->p->steps[i].path);
 	path_set_sort(&k->cleared);
 	for (size_t i = 0; r == 0 && i < all->count; i++)
@@ -107,7 +112,7 @@ int other_files_add(struct plan *p)
 	if (r == 0)
 		r = list_steps(p, is_at_risk, &k.at_risk);
 	if (r == 0)
-		r = list_steps(p, plan_sets_aside, &k.aside);
+		r = list_steps(p, is_undone, &k.undone);
 	for (struct unpacker u = plan_further_files(p); r == 0 && witness_next_file(&u, &f);)
 		if (f.use == WITNESS_MAY_WRITE)
 			add_scratch_file(&k, &f);
@@ -115,7 +120,7 @@ int other_files_add(struct plan *p)
 		r = add_cleared(&k);
 	free(k.judged.paths);
 	free(k.at_risk.paths);
-	free(k.aside.paths);
+	free(k.undone.paths);
 	free(k.cleared.paths);
 	return r;
 }

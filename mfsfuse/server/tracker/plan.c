@@ -469,17 +469,17 @@ static void judge(struct plan *p, struct step *s)
 		(!s->facts.key.fsid || MAX(s->facts.created, s->facts.renamed) >= p->epoch);
 }
 
-/* Without the checkpoint's epoch, the job may write over all that it has ever written. */
+/* Without the checkpoint's epoch, any change of the job may have come later. */
 static void judge_blindly(struct plan *p, struct step *s)
 {
 	LOCAL_FILE(file);
 
-	if (!s->path || s->use || find_present(p, s, &file) < 0 || !may_show(p, s->path) ||
-	    plan_comes_back(p, s->path))
+	if (!s->path || s->use || !s->facts.written || p->original_runs)
 		return;
-	s->found = file.key;
-	s->bytes = (uint64_t)file.st.st_size;
-	s->keep = choose_keep(p, s, VERDICT_UNKNOWN, &file);
+	if (find_present(p, s, &file) == 0 && !S_ISREG(file.st.st_mode))
+		return;
+	if (may_show(p, s->path) && !plan_comes_back(p, s->path))
+		s->verdict = VERDICT_UNKNOWN;
 }
 
 struct unpacker plan_further_files(const struct plan *p)

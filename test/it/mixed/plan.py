@@ -14,13 +14,13 @@ FAULTS = ("kill mosixd", "kill mosix-mfs", "kill mosix-mfsd", "kill guest", "los
 
 # Each round has a job with each of these traits, and chance adds further ones.
 CAST = ({"spread"}, {"port"}, {"recover"}, {"recover", "spread"}, {"after"}, {"limit"}, {"retry"}, {"attached"},
-        {"queue"}, {"series"}, {"net"}, set())
+        {"queue"}, {"series", "attached"}, {"net"}, set())
 CHANCES = {"attached": 0.3, "queue": 0.2, "after": 0.1, "limit": 0.05, "memory": 0.3, "series": 0.2, "recover": 0.2,
            "net": 0.15, "port": 0.1, "retry": 0.05}
 IMPLIES = {"after": "queue", "retry": "queue", "recover": "series", "port": "net"}
-# mosix-run refuses the first five pairs. The last two would make a second try right where nothing has failed.
-EXCLUDED = ({"spread", "net"}, {"attached", "recover"}, {"attached", "retry"}, {"retry", "recover"},
-            {"spread", "port"}, {"retry", "limit"}, {"retry", "spread"})
+# mosix-run refuses the first four pairs. The others would make a second try right where nothing has failed.
+EXCLUDED = ({"spread", "net"}, {"attached", "recover"}, {"attached", "retry"}, {"spread", "port"},
+            {"retry", "recover"}, {"retry", "limit"}, {"retry", "spread"})
 
 
 @dataclass
@@ -71,7 +71,8 @@ class Deck:
 
 
 def with_implied(traits):
-    return traits | {IMPLIES[trait] for trait in traits if trait in IMPLIES}
+    traits = traits | {IMPLIES[trait] for trait in traits if trait in IMPLIES}
+    return traits | {"recover"} if "series" in traits and "attached" not in traits else traits
 
 
 def draw_traits(rng, given):

@@ -102,7 +102,7 @@ class Play:
 
     def start_and_save(self, options):
         story = self.story
-        recovery = ["--recover", "--checkpoint-every", "1h", "--checkpoint-file", "../saved", *options]
+        recovery = ["--checkpoint-every", "1h", "--checkpoint-file", "../saved", *options]
         command = ["mosix-run", "-d", "-o", "../output", "-n", story.nodes[0], *recovery * (story.way == "recovery")]
         self.job = self.run(*command, "bash", "-c", self.script).stdout.strip()
         self.await_gate(1)
@@ -113,6 +113,14 @@ class Play:
         ended = self.run("mosixctl", "wait", self.job, check=False)
         self.said += (self.top / "output").read_text()
         return ended
+
+    def waits_for_user(self):
+        def is_told():
+            return "Mend those files" in " ".join(self.run("mosixctl", "explain", self.job, check=False).stdout.split())
+
+        wait_for(lambda: is_told() or self.job not in self.run("mosixctl", "ps", "-o", "job").stdout.split(),
+                 "the end of the recovery")
+        return is_told()
 
     def restore(self, options):
         command = ["mosix-run", "-n", self.story.nodes[1], "--restore", "../saved", *options]
@@ -143,6 +151,9 @@ class Play:
             before = self.files(), self.lines()
         (self.gates / "run").write_text("2\n")
         self.pass_gates(1, 2)
+        if story.way == "recovery" and self.waits_for_user():
+            self.run("mosixctl", "kill", "-KILL", self.job)
+            return *before, True
         result = self.wait() if story.way == "recovery" else self.restore(options)
         assert not result.returncode or re.search("--overwrite|--roll-back", result.stderr), result.stderr
         return *before, bool(result.returncode)

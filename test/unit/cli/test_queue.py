@@ -151,8 +151,7 @@ def wrong_options():
               ("-q --after 1.1,7", "not '7'"), ("-q --after " + "1.1," * 1001, "1000 jobs"), ("--on-end=", "a command"),
               ("-q --after ,", "like 1.17"), *[("-m " + m, "not a memory size") for m in sizes],
               ("-q --detach --retry 101", "100")] + [("--time-limit " + t, "not a time") for t in times]
-    for program, cases in ((RUN, [("-qd --retry 1 --recover --checkpoint-every 9", "--retry excludes"),
-                                  ("-q --replicas 2 -p 8080:80", "and --queue exclude")]),
+    for program, cases in ((RUN, [("-q --replicas 2 -p 8080:80", "and --queue exclude")]),
                            (BATCH, [("--detach " + o, "--detach excludes") for o in ("-j2", "-k", "-f", "-v")])):
         for line, text in shared + cases:
             assert text in Command(program, *line.split(), "true").ends(125)[1], line
