@@ -71,7 +71,7 @@ A checkpoint holds the files that the job has open or mapped, and its programs a
 
 A restored job repeats all that it did after the checkpoint. So the restore first undoes the job's changes:
 
-- It puts back the saved files that are gone, and resets the job's private temporary files.
+- It puts back the saved files that are gone, and resets the private temporary files that the job had closed.
 - It cuts off what the job has appended to a file, and keeps that part beside it as _.NAME.later-N_. This covers standard
   output and error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
 - It renames the job's newer files and directories to _.NAME.later-N_.
@@ -87,7 +87,7 @@ If the restore finds any other change, it names the files, changes nothing and f
 
 - a file that the job has rewritten, removed, linked or renamed; it may have renamed a new file over an old one;
 - a file of the job that another program has written too, or has open for writing. Files below the working directory that
-  changed before the first checkpoint count as the job's. A failed restore's message in the job's output counts too;
+  changed before the first checkpoint count as the job's, and so may older ones that somebody has removed since. A failed restore's message in the job's output counts too;
 - a closed file to which the job has appended, if home did not know its length. Home knows the visible files below the
   working directory, and those that the job has written between earlier checkpoints;
 - any file that the job has written, if 64 later checkpoints or the restore of an earlier one lie in between;

@@ -153,13 +153,11 @@ static bool is_checkpoint(const struct search *s, const char *path)
 	_cleanup_fd_ int place =
 		open_resolved(s->job->root, path, O_PATH, RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS);
 	_cleanup_fd_ int fd = -1;
-	char magic[sizeof(CHECKPOINT_MAGIC) - 1];
 	struct stat st;
 
 	if (place >= 0 && fstat(place, &st) == 0 && S_ISREG(st.st_mode) && st.st_size)
 		fd = fd_reopen(place, O_RDONLY | O_NONBLOCK);
-	return fd >= 0 && fd_read_full(fd, magic, sizeof(magic)) == 0 &&
-	       memcmp(magic, CHECKPOINT_MAGIC, sizeof(magic)) == 0;
+	return checkpoint_has_magic(fd);
 }
 
 /* Each name that is not in the memory prolongs the search there to its end. */

@@ -14,6 +14,8 @@
 #define MOSIX_COMMON_CHECKPOINT_HEAD_H
 
 #include <stdint.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "common/err.h"
 #include "common/net/cluster_key.h"
@@ -74,5 +76,14 @@ bool checkpoint_head_unseal(const struct checkpoint_head *h, const uint8_t clust
 /* Also gets the key of the records. Returns 0, CHECKPOINT_OF_OTHER_HOME or a negative errno. */
 int checkpoint_head_verify(const struct checkpoint_head *h, struct checkpoint_keys keys,
 			   const char *name, uint8_t ret[KEY_SIZE], struct err *e);
+
+/* True if the file @fd begins like a checkpoint. */
+static inline bool checkpoint_has_magic(int fd)
+{
+	char magic[sizeof(CHECKPOINT_MAGIC) - 1];
+
+	return fd >= 0 && pread(fd, magic, sizeof(magic), 0) == sizeof(magic) &&
+	       memcmp(magic, CHECKPOINT_MAGIC, sizeof(magic)) == 0;
+}
 
 #endif

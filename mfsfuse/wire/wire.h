@@ -445,6 +445,16 @@ void mfs_put_listed(struct packer *o, const struct mfs_listed *l);
 /* Returns 1 for an entry, 0 at the end, or -EPROTO. */
 int mfs_get_listed(struct unpacker *in, struct mfs_listed *ret);
 
+/* This byte follows the inode number in a handle of MFS_FH_EMPTY. It is set for /run. */
+constexpr unsigned int MFS_EMPTY_IS_SERVED = sizeof(uint64_t);
+
+/* False if the server would never find @name in the directory @fh. */
+static inline bool mfs_may_be_in(const struct mfs_fh *fh, const char *name)
+{
+	return fh->kind != MFS_FH_EMPTY || fh->type || fh->data[MFS_EMPTY_IS_SERVED] ||
+	       !strcmp(name, "shm");
+}
+
 static inline bool mfs_fh_equal(const struct mfs_fh *a, const struct mfs_fh *b)
 {
 	return memcmp(a, b, sizeof(*a)) == 0;

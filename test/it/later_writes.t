@@ -92,7 +92,7 @@ try "no result is cut off if its input stays filed away, and --overwrite undoes 
 
 temporary_and_empty() {
 	assert_eq "$(script <<-'SH'
-		mosix-run -n n1 bash -c 't=$(mktemp); exec 3<>$t; : >rows
+		mosix-run -n n1 bash -c 't=$(mktemp); : >rows
 			for g in 1 2; do echo $(($(cat $t) + 1)) 1<>$t; gate $g; cat $t >>rows; done; rm $t' &
 		go_beyond $!; end $!; pass 2
 		mosix-run --restore saved 2>/dev/null; show rows
@@ -112,6 +112,18 @@ newer_after_older() {
 	)" 'results/r.*as they are$'
 }
 try "the restore of an older checkpoint makes a newer one doubtful" newer_after_older
+
+replaces_checkpoint() {
+	assert_eq "$(script <<-'SH'
+		for _ in 1 2 3; do
+			mosix-run -n n1 bash -c 'gate 1' &
+			await 1; save $! saved; end $!; rm $gates.at1
+			mosixctl checkpoint --verify -q saved
+		done 2>&1 | grep -c obstacle
+	SH
+	)" 0
+}
+try "the checkpoint that a new one replaces is no file of the job" replaces_checkpoint
 
 recovery_waits() {
 	local job

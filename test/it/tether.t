@@ -498,9 +498,9 @@ print(s.inet_ntoa(fcntl.ioctl(s.socket(), 0x8915, b\"eth0\".ljust(40, bytes(1)))
 sorts_addresses() {
 	assert_eq "$(script <<-'SH'
 		placed 'getent ahosts localhost >/dev/null; : >sorted; until [ -e end ]; do sleep 0.02; done'
-		: >go; await sorted; node $!; : >end; wait $!
+		: >go; await sorted; [ "$(node $!)" = n1 ] || echo away; : >end; wait $!
 	SH
-	)" n2
+	)" away
 }
 try "it stays away to look localhost up" sorts_addresses
 

@@ -220,7 +220,8 @@ void client_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	}
 	if (lookup_dots(req, dir, name) || name_cache_answer(req, dir, name))
 		return;
-	if (known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid)) {
+	if (!mfs_may_be_in(&dir->fh, name) ||
+	    known_dir_rules_out(dir, name, fuse_req_ctx(req)->uid)) {
 		fuse_reply_err(req, ENOENT);
 		return;
 	}

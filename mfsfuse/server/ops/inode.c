@@ -46,26 +46,45 @@ static int mark_if_barred(const struct request *rq, int fd, struct mfs_attr *a)
 	return r;
 }
 
+/* Returns a descriptor if the request is about the hidden directory /@name, or else -1. */
+static int open_hidden(struct request *rq, const char *name)
+{
+	_cleanup_fd_ int top =
+		openat(server.root, name, O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
+	struct mfs_attr a;
+
+	return top >= 0 && inode_describe(rq->s, server.root, top, true, &a) >= 0 &&
+			       mfs_fh_equal(&a.fh, &rq->h.node)
+		       ? steal_fd(&top)
+		       : -1;
+}
+
+static bool is_shown_in_run(const char *name)
+{
+	char point[sizeof("/run/") + MFS_NAME_MAX];
+
+	snprintf(point, sizeof(point), "/run/%s", name);
+	return !strcmp(name, "lock") || !strcmp(name, "user") || mount_point_is_for_server(point);
+}
+
 /* /run and /dev look empty, but jobs need some of their entries, and reach those by name. */
 static int look_up_in_hidden(struct request *rq, const char *name, struct reply *rp)
 {
-	const bool is_shm = strcmp(name, "shm") == 0;
 	_cleanup_fd_ int top = -1, fd = -1;
-	char point[sizeof("/run/") + MFS_NAME_MAX];
 	struct mfs_attr a;
+	bool is_shown;
 	int r;
 
-	snprintf(point, sizeof(point), "/run/%s", name);
-	if (!is_shm && strcmp(name, "lock") != 0 && strcmp(name, "user") != 0 &&
-	    !mount_point_is_for_server(point))
-		return -ENOENT;
 	credentials_raise();
-	top = openat(server.root, is_shm ? "dev" : "run",
-		     O_PATH | O_NOFOLLOW | O_DIRECTORY | O_CLOEXEC);
-	if (top < 0 || inode_describe(rq->s, server.root, top, true, &a) < 0 ||
-	    !mfs_fh_equal(&a.fh, &rq->h.node) || !exports_can_look_up(rq, top, name))
+	top = open_hidden(rq, "run");
+	is_shown = top >= 0 ? is_shown_in_run(name) : !strcmp(name, "shm");
+	if (top < 0)
+		top = open_hidden(rq, "dev");
+	if (top < 0 || !exports_can_look_up(rq, top, name))
 		return -ENOENT;
 	grant_name(rq, top, name, rp);
+	if (!is_shown)
+		return -ENOENT;
 	r = request_become(rq);
 	if (r < 0)
 		return r;

@@ -99,11 +99,15 @@ void inode_stat_empty(const struct mfs_fh *fh, struct mfs_attr *ret)
 	memcpy(&ret->ino, fh->data, sizeof(ret->ino));
 }
 
-static void describe_empty(uint64_t ino, uint64_t mount, bool loop, struct mfs_attr *ret)
+static void describe_empty(uint64_t ino, const struct mount_info *m, struct mfs_attr *ret)
 {
-	struct mfs_fh fh = {.mount = mount, .kind = MFS_FH_EMPTY, .len = sizeof(ino), .type = loop};
+	struct mfs_fh fh = {.mount = m->wire_id,
+			    .kind = MFS_FH_EMPTY,
+			    .len = MFS_EMPTY_IS_SERVED + 1,
+			    .type = m->kind == MOUNT_LOOP};
 
 	memcpy(fh.data, &ino, sizeof(ino));
+	fh.data[MFS_EMPTY_IS_SERVED] = m->kind == MOUNT_SERVE;
 	inode_stat_empty(&fh, ret);
 }
 
@@ -191,7 +195,7 @@ int inode_describe(struct session *s, int dir, int fd, bool hidden, struct mfs_a
 	if (r < 0)
 		return r;
 	if (hidden || m.kind != MOUNT_SERVE) {
-		describe_empty(x.stx_ino, m.wire_id, m.kind == MOUNT_LOOP, ret);
+		describe_empty(x.stx_ino, &m, ret);
 		return 0;
 	}
 	r = m.remote ? read_attributes(fd, STATX_BASIC_STATS | STATX_MNT_ID_UNIQUE, &x) : 0;

@@ -57,6 +57,20 @@ static void add_closed_file(const struct walk *walk, const struct local_file *fi
 		f->facts.written = WRITE_LOG_FIRST_EPOCH;
 }
 
+/* The log leaves these out: a later checkpoint replaces them, and its writer ends at once. */
+static bool is_checkpoint(const struct walk *walk, const struct local_file *file)
+{
+	_cleanup_fd_ int fd = -1;
+
+	{
+		WITH_LOG(log, walk->w);
+		if (write_log_find(log, &file->key))
+			return false;
+	}
+	fd = local_file_read(file);
+	return checkpoint_has_magic(fd);
+}
+
 static void add_directory(struct walk *walk, const char *path)
 {
 	for (size_t i = 0; i < walk->dir_count; i++)
@@ -88,7 +102,7 @@ static void walk_directory(struct walk *walk, const char *top)
 			continue;
 		if (S_ISDIR(file.st.st_mode))
 			add_directory(walk, path);
-		else if (S_ISREG(file.st.st_mode))
+		else if (S_ISREG(file.st.st_mode) && !is_checkpoint(walk, &file))
 			add_closed_file(walk, &file);
 	}
 }
