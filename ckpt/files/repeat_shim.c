@@ -65,7 +65,7 @@ static const struct rule rules[] = {
 	ALWAYS(mmap),
 	IF_EQUAL(ioctl, 1, FIONREAD),
 	IF_EQUAL(ioctl, 1, FIONBIO),
-	IF_BITS(ioctl, 1, ~1, FIONCLEX), /* and FIOCLEX */
+	IF_BITS(ioctl, 1, ~1, FIONCLEX),    /* and FIOCLEX */
 	IF_BITS(ioctl, 1, ~7, SIOCGIFNAME), /* up to SIOCGIFDSTADDR */
 	ALWAYS(pread64),
 	ALWAYS(pwrite64),
