@@ -59,7 +59,8 @@ _/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. An upgrade keeps that file, and r
 Home restores a detached job with *--checkpoint-every* if its node reboots or stays unreachable. If the job has finished there
 but home has not heard of it, its last part runs again. A job that has no checkpoint yet is lost. While home is down, nobody restores the job.
 
-A recovery may have to wait for a node, or for you if it cannot undo the job's changes to files. *mosixctl explain* says
+A recovery may have to wait for a node, or for you if it cannot undo the job's changes to files; the job is then
+_stalled_. *mosixctl explain* says
 why. Then mend the files and use *mosixctl continue*, or give *--roll-back* or *--overwrite* to *mosixctl update*. End the
 wait with *mosixctl kill -KILL* before you restore the job by hand. Home gives up after three recoveries without a new
 checkpoint.

@@ -466,8 +466,8 @@ only if it kills a replica.
 *MOSIX_CONTROL*
 	As in *mosixctl*(1).
 
-*MOSIX_JOB*, *MOSIX_CPUS*, *MOSIX_MEMORY_MIB*
-	Set in a job of the queue to its number, its CPUs and, with *-m*, its memory.
+*MOSIX_JOB*, *MOSIX_CPUS*, *MOSIX_MEMORY_MIB*, *MOSIX_TIME_LIMIT*
+	Set in a job of the queue to its number, its CPUs and, if it has them, its memory and its seconds at its start.
 
 *MOSIX_ARRAY*, *MOSIX_INDEX*
 	Set in a task to the number of its array, and to its index.

@@ -115,6 +115,7 @@ After *mosixctl drain*, a node is _draining_ in *sinfo* while a job runs there o
 *sinfo --format* has the letters *acCDefFGlmnNPRtT*.
 
 *scontrol show job* prints _Command_, the script's path at its submission, only inside that job.
+*scontrol update* moves the time of *--signal* and *SLURM_JOB_END_TIME* only while the job waits.
 *scontrol hold* works for a job that waits, and *scontrol requeue* for one that runs.
 
 # EXIT STATUS

@@ -127,7 +127,7 @@ _/dev/shm_ only with *--roll-back*. It never resets System V semaphores or messa
 
 - The parent job never moves, not even for a drain.
 - A family has no *--net* and no GPU, and is never parked.
-- In a family that is not recovered, the children on a node that dies look killed by SIGKILL.
+- Unless the family is detached and has a checkpoint, the children on a node that dies look killed by SIGKILL.
 - Send SIGKILL to a child from inside the job. From outside it hits the deputy, and the child's last output is lost.
 - To other processes, _/proc_ shows neither the CPU time nor the memory of a child. The parent job sees its deputy there.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.

@@ -447,8 +447,8 @@ people. A command that fails prints _error_ and _exit_status_.
 |  *home*, *node*, *start_node*
 :  node numbers; _node_ is 0 while the job waits or is parked
 |  *state*
-:  waiting, parked, starting, running, stopped, frozen, moving, killed, unreachable, ending (output is still
-   being written) or ended (home does not know yet)
+:  waiting, parked, starting, running, stopped, frozen, moving, killed, unreachable, stalled (its recovery
+   waits for you), ending (output is still being written) or ended (home does not know yet)
 |  *lock*, *frozen*
 :  whether the job is locked or frozen
 |  *started*

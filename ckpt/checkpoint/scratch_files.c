@@ -288,7 +288,7 @@ static int keep(const struct search *s, const struct candidate *c)
 {
 	unsigned int uses = KEPT_SCRATCH;
 
-	if (S_ISREG(c->mode) && is_checkpoint(s, c->path))
+	if ((S_ISREG(c->mode) || S_ISLNK(c->mode)) && is_checkpoint(s, c->path))
 		return 0;
 	if (c->is_guessed)
 		uses |= KEPT_GUESSED;

@@ -277,9 +277,9 @@ static void forget_own_gpus(void)
 
 void queue_forget_own_job(void)
 {
-	static const char *const names[] = {"MOSIX_JOB",     "MOSIX_CPUS",  "MOSIX_MEMORY_MIB",
-					    "MOSIX_GPUS",    "MOSIX_ARRAY", "MOSIX_INDEX",
-					    "MOSIX_RESTARTS"};
+	static const char *const names[] = {"MOSIX_JOB",      "MOSIX_CPUS",      "MOSIX_MEMORY_MIB",
+					    "MOSIX_GPUS",     "MOSIX_ARRAY",     "MOSIX_INDEX",
+					    "MOSIX_RESTARTS", "MOSIX_TIME_LIMIT"};
 
 	/* Each job of the queue has both. Elsewhere these names are the user's. */
 	if (!getenv("MOSIX_JOB") || !getenv("MOSIX_CPUS"))

@@ -58,8 +58,7 @@ struct run_opts batch_line_options(const struct batch *b, const struct batch_lin
 	argv[3] = NULL;
 	o.message_prefix = "mosix-batch";
 	o.name = b->opts.name;
-	o.recover |= b->opts.detach && o.checkpoint_every;
-	o.home |= !b->opts.nodes && !o.recover && batch_line_needs_home(b, l);
+	o.home |= !b->opts.nodes && batch_line_needs_home(b, l);
 	o.best = o.or_home = !job->queue && !o.home && !o.spread;
 	o.any_cpu = b->opts.nodes;
 	o.queue = job->queue ? (Mosix__QueueOptions *)&job->message : NULL;

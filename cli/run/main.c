@@ -69,7 +69,7 @@ static int run_job(const struct run_opts *o)
 /* Binds the job to its home, unless the user has asked for other nodes. */
 static void keep_mount_edges(struct run_opts *o)
 {
-	o->home = !o->node && !o->on && !o->best && !o->spread && !o->replicas && !o->recover;
+	o->home = !o->node && !o->on && !o->best && !o->spread && !o->replicas;
 	fprintf(stderr,
 		"mosix-run: the command asks to stay on one file system, which works only on its "
 		"home node; %s\n",

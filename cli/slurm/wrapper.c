@@ -213,13 +213,16 @@ static void start_timer(void)
 {
 	const int for_script = (int)take_number(WRAPPER_PREFIX "SCRIPT_SIGNAL");
 	const int for_steps = (int)take_number(WRAPPER_PREFIX "STEP_SIGNAL");
-	const uint32_t seconds = take_number(WRAPPER_PREFIX "SIGNAL_AFTER");
+	const uint32_t planned = take_number(WRAPPER_PREFIX "SIGNAL_AFTER");
+	/* scontrol may have changed the limit since the submission. */
+	const int64_t limit = variable_number("MOSIX_TIME_LIMIT");
+	const int64_t seconds = planned + limit - take_number(WRAPPER_TIME_LIMIT);
 	const pid_t script = getpid();
 	int status = 0;
 	sigset_t all;
 	pid_t child;
 
-	if (!seconds)
+	if (!planned || !limit)
 		return;
 	child = fork();
 	if (child != 0) {
@@ -234,7 +237,7 @@ static void start_timer(void)
 	sigprocmask(SIG_BLOCK, &all, NULL);
 	(void)prctl(PR_SET_NAME, "slurm-timer");
 	closefrom(0);
-	sleep_running_time(seconds, script);
+	sleep_running_time((uint32_t)MAX(seconds, 1), script);
 	if (for_script)
 		(void)kill(script, for_script);
 	else
@@ -264,7 +267,7 @@ static void set_nodes(void)
 static void set_variables(void)
 {
 	const struct name_facts facts = job_facts();
-	const uint32_t time_limit = take_number(WRAPPER_TIME_LIMIT);
+	const uint32_t time_limit = variable_number("MOSIX_TIME_LIMIT");
 	const long long now = time(NULL);
 
 	if (!facts.id)

@@ -271,7 +271,7 @@ void explain_answer(struct mosixd *d, struct job *j, const struct requester *who
 		reasons[a.n_reasons++] = e.text;
 	if (j && !is_root && describe_other_kinds(j, &other_kinds))
 		reasons[a.n_reasons++] = other_kinds.text;
-	for (size_t i = 0; !is_root && i < m->n_reasons; i++)
+	for (size_t i = 0; (!is_root || job_awaits_recovery(j)) && i < m->n_reasons; i++)
 		reasons[a.n_reasons++] = m->reasons[i];
 	if (j && j->move.problem) {
 		err_set(&problem, 0, "The last try to move it failed: %s", j->move.problem);

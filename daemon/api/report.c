@@ -209,6 +209,8 @@ static const char *job_state_name(const struct job *j)
 		return "ending";
 	if (job_is_parked(j))
 		return "parked";
+	if (j->checkpoints.awaits_user)
+		return "stalled";
 	if (job_is_moving(j))
 		return "moving";
 	if (job_is_sought(j) || !node_is_reachable(nodes_find(j->d, j->copy.node)))

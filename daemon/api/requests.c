@@ -162,7 +162,7 @@ static void explain_lost(struct job *j, const struct requester *who)
 		j->end.reason,
 		(char *)"Mend those files and use mosixctl continue, or give the option to "
 			"mosixctl "
-			"update. mosixctl kill -KILL ends the job.",
+			"update. Before you restore it by hand, end it with mosixctl kill -KILL.",
 	};
 
 	m.job = j->id;

@@ -68,6 +68,7 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_born_usec = true;
 	m->started = j->start_time;
 	m->born_usec = (uint64_t)j->born_usec;
+	m->has_is_unsaved = m->is_unsaved = j->spec->recover && !j->checkpoints.was_saved;
 	m->has_stops_until_usec = j->checkpoints.stops_until_usec != 0;
 	m->stops_until_usec = j->checkpoints.stops_until_usec;
 	m->start_node = j->start_node;
@@ -178,6 +179,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	snprintf(j->end.reason, sizeof(j->end.reason), "%s", m->text ? m->text : "");
 	j->start_time = m->started;
 	j->born_usec = job_record_born_usec(m);
+	j->checkpoints.was_saved = !m->is_unsaved;
 	j->checkpoints.stops_until_usec = m->has_born_usec ? m->stops_until_usec : 0;
 	j->start_node = m->start_node;
 	j->move.count = m->moves;

@@ -13,6 +13,7 @@
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/saved/checkpoint_recover.h"
+#include "daemon/home/saved/family_restore.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/saved/save_notice.h"
@@ -76,6 +77,8 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 		parking_on_start_result(j, m);
 	} else if (job_is_starting(j)) {
 		node_take_load(n, m->load);
+		if (m->error && m->text && m->cause == CAUSE_FILES)
+			family_restore_on_refusal(j, m->text);
 		if (m->error || m->exec_error)
 			on_not_started(j, n, m);
 		else

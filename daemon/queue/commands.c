@@ -241,8 +241,7 @@ void queue_pass_to_tasks(struct mosixd *d, const struct requester *who, uint64_t
 
 	if (!w || !w->array || !may_control(who, w->record->uid) ||
 	    (m->op != MOSIX__REQUEST_OP__OP_KILL && m->op != MOSIX__REQUEST_OP__OP_FREEZE &&
-	     m->op != MOSIX__REQUEST_OP__OP_CONTINUE && m->op != MOSIX__REQUEST_OP__OP_PARK &&
-	     m->op != MOSIX__REQUEST_OP__OP_UPDATE))
+	     m->op != MOSIX__REQUEST_OP__OP_CONTINUE && m->op != MOSIX__REQUEST_OP__OP_PARK))
 		return;
 	/* A task that ends takes the place of the last one in the list. */
 	for (size_t i = w->array->open_count; i-- > 0;) {

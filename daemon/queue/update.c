@@ -3,6 +3,7 @@
 #include "daemon/queue/update.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #include "common/cleanup.h"
 #include "common/job_id.h"
@@ -39,10 +40,12 @@ static int check_spec(const Mosix__JobSpec *s, const Mosix__Request *m, struct e
 {
 	const struct jobid_text job = jobid_str(s->job);
 
-	if (m->has_task_limit && !(s->queue && (s->queue->array || s->queue->array_job)))
+	if (m->has_task_limit && !(s->queue && s->queue->array))
 		return err_set(e, -EINVAL, "job %s is no array", job.s);
 	if (m->has_checkpoint_every && !(s->checkpoint_every && m->checkpoint_every))
 		return err_set(e, -EINVAL, "job %s was started without --checkpoint-every", job.s);
+	if ((m->roll_back || m->overwrite) && !s->recover)
+		return err_set(e, -EINVAL, "job %s has no checkpoints to be recovered from", job.s);
 	if (m->has_memory && s->spread)
 		return err_set(e, -EINVAL, "job %s has --spread, so its memory is fixed", job.s);
 	if (s->parent || (s->queue && s->queue->leader))
@@ -51,23 +54,33 @@ static int check_spec(const Mosix__JobSpec *s, const Mosix__Request *m, struct e
 	return 0;
 }
 
-static int check_started(const struct job *j, uint32_t uid, const Mosix__Request *m, struct err *e)
+/* The queue has planned with what the job had asked for. */
+static int check_granted(const Mosix__JobSpec *s, uint32_t uid, const Mosix__Request *m,
+			 struct err *e)
 {
-	const Mosix__JobSpec *s = j->spec;
 	const bool takes_longer = m->has_time_limit && s->time_limit &&
 				  (!m->time_limit || m->time_limit > s->time_limit);
 
-	if (m->has_time_limit && j->queued.timed_out)
-		return err_set(e, -EINVAL, "job %s has reached its time limit", jobid_str(j->id).s);
-	if (m->has_memory && s->queue && s->queue->nodes > 1)
-		return err_set(e, -EINVAL, "job %s runs on several nodes, so its memory is fixed",
-			       jobid_str(j->id).s);
-	/* The queue has planned with what the job had asked for. */
 	if (uid && s->queue && (takes_longer || (m->has_memory && m->memory > s->memory_hint)))
-		return err_set(e, -EPERM,
-			       "job %s has started, so only root can give it more time or memory",
-			       jobid_str(j->id).s);
+		return err_set(
+			e, -EPERM,
+			"job %s has got its turn, so only root can give it more time or memory",
+			jobid_str(s->job).s);
 	return 0;
+}
+
+static int check_started(const struct job *j, uint32_t uid, const Mosix__Request *m, struct err *e)
+{
+	const struct jobid_text job = jobid_str(j->id);
+
+	if (m->has_time_limit && j->queued.timed_out)
+		return err_set(e, -EINVAL, "job %s has reached its time limit", job.s);
+	if (m->has_memory && j->spec->queue && j->spec->queue->nodes > 1)
+		return err_set(e, -EINVAL, "job %s runs on several nodes, so its memory is fixed",
+			       job.s);
+	if (m->has_memory && m->memory < j->usage.rss)
+		return err_set(e, -EINVAL, "job %s already uses %u MiB", job.s, mib(j->usage.rss));
+	return check_granted(j->spec, uid, m, e);
 }
 
 static void update_waiting(struct mosixd *d, struct waiting_job *w, uint32_t uid,
@@ -106,6 +119,8 @@ static void update_started(struct job *j, uint32_t uid, const Mosix__Request *m)
 	if (m->has_time_limit) {
 		if (!s->time_limit)
 			j->queued.counted_ms = clock_ms();
+		/* Without overtime, the job still has its time to be saved. */
+		j->queued.ran_ms = MIN(j->queued.ran_ms, m->time_limit * UINT64_C(1000));
 		s->has_time_limit = m->time_limit != 0;
 		s->time_limit = m->time_limit;
 		j->checkpoints.last_save = (struct last_save){};
@@ -128,8 +143,8 @@ static void update_started(struct job *j, uint32_t uid, const Mosix__Request *m)
 	parked_update(j);
 }
 
-int queue_update(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
-		 const Mosix__Request *m, struct err *e)
+static int update_job(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
+		      const Mosix__Request *m, struct err *e)
 {
 	_cleanup_(msg_freep) Mosix__JobStart *start = j ? nullptr : waiting_request(w);
 	const Mosix__JobSpec *s = j ? j->spec : start ? start->spec : nullptr;
@@ -137,9 +152,10 @@ int queue_update(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_
 
 	if (r == 0 && m->has_priority)
 		r = check_priority(d, s, uid, m->priority, e);
-	if (r == 0 && (m->roll_back || m->overwrite) && !(j && s->recover))
-		r = err_set(e, -EINVAL, "job %s has no checkpoint from which it could be recovered",
-			    jobid_str(s->job).s);
+	if (r == 0 && !j && !w->array && (m->roll_back || m->overwrite))
+		r = err_set(e, -EAGAIN, "job %s has no checkpoint yet", jobid_str(s->job).s);
+	if (r == 0 && !j && (w->life.state == LIFE_CALLED || w->parts))
+		r = check_granted(s, uid, m, e);
 	if (r == 0 && j)
 		r = check_started(j, uid, m, e);
 	if (r == 0 && start && m->has_memory) {
@@ -152,7 +168,43 @@ int queue_update(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_
 		update_waiting(d, w, uid, m);
 	if (j)
 		update_started(j, uid, m);
-	if (m->has_task_limit)
-		arrays_review(d);
 	return 0;
+}
+
+/* Goes on after a task that refuses, and returns that error. */
+static int update_tasks(struct mosixd *d, const struct task_array *a, uint32_t uid,
+			Mosix__Request m, struct err *e)
+{
+	const bool rolls_back = m.roll_back, overwrites = m.overwrite;
+	int result = 0;
+
+	m.has_task_limit = false;
+	for (size_t i = 0; i < a->open_count; i++) {
+		const uint64_t task = a->number + 1 + a->open[i];
+		struct waiting_job *w = waiting_find(task);
+		const bool waits = w && turns_is_waiting(d, w);
+		struct job *j = waits ? nullptr : jobs_find(d, task);
+		int r;
+
+		if (!waits && (!j || job_has_ended(j) || m.only_waiting))
+			continue;
+		m.roll_back = j && rolls_back;
+		m.overwrite = j && overwrites;
+		r = update_job(d, w, j, uid, &m, e);
+		result = r < 0 ? r : result;
+	}
+	return result < 0 ? err_wrap(e, result, "the array has changed, but not all of its tasks")
+			  : 0;
+}
+
+int queue_update(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
+		 const Mosix__Request *m, struct err *e)
+{
+	int r = update_job(d, w, j, uid, m, e);
+
+	if (r < 0 || !w || !w->array)
+		return r;
+	r = update_tasks(d, w->array, uid, *m, e);
+	arrays_review(d);
+	return r;
 }

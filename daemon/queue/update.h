@@ -9,8 +9,8 @@
 struct job;
 
 /*
- * Carries out OP_UPDATE for the user @uid. Either of @w and @j may be NULL. Returns 0, or a
- * negative errno with a message if it has changed nothing.
+ * Carries out OP_UPDATE for the user @uid. Either of @w and @j may be NULL. An array passes it on
+ * to its tasks. Returns 0, or a negative errno with a message.
  */
 int queue_update(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
 		 const Mosix__Request *m, struct err *e);

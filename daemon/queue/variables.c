@@ -76,6 +76,9 @@ int variables_set(Mosix__JobSpec *s)
 	unset(s, "MOSIX_MEMORY_MIB=");
 	if (r == 0 && s->memory_hint)
 		r = set_number(s, "MOSIX_MEMORY_MIB=", s->memory_hint >> 20);
+	unset(s, "MOSIX_TIME_LIMIT=");
+	if (r == 0 && s->time_limit)
+		r = set_number(s, "MOSIX_TIME_LIMIT=", s->time_limit);
 	if (r == 0 && q->array_job)
 		r = set(s, "MOSIX_ARRAY=", jobid_str(q->array_job).s);
 	if (r == 0 && q->array_job)

@@ -134,7 +134,7 @@ recovery_waits() {
 	SH
 	)
 	lose_guests n2
-	wait_for 30 lab sh n1 sh -c "mosixctl explain $job | tr -s '\\n ' ' ' | grep 'recovery waits for you.*written to /.*/log'"
+	wait_for 30 lab sh n1 sh -c "mosixctl explain $job | tr -s '\\n ' ' ' | grep 'to wait for you.*written to /.*/log'"
 	assert_eq "$(script "$job" <<-'SH'
 		mv log shared; pass 2; mosixctl continue "$1"; mosixctl wait "$1" &>/dev/null; sed -i /^mosix/d out; show out log shared
 	SH

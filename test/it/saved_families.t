@@ -116,6 +116,37 @@ lost_child() {
 }
 try "a failed save leaves the earlier checkpoint, to which the loss of a child takes the family back" lost_child
 
+not_saved_yet() {
+	begin
+	nodes=n2 start 1 './task 1 >/dev/null; echo $? >result' --checkpoint-every 1h
+	lose_guests n2
+	here timeout 200 mosixctl wait "$job"
+	assert_eq "$(here cat result)" 137
+}
+try "before the first checkpoint, a lost child looks killed and its root goes on" not_saved_yet
+
+is_stalled() { [ "$(here mosixctl ps -o state "$job" | tail -n 1)" = stalled ]; }
+changed_input() {
+	begin
+	here sh -c 'echo 1 >input'
+	program task /usr/bin/perl <<-'PL'
+		open F, "input"; mkdir "ready.1"; select undef, undef, undef, 0.2 until -e "go"; print <F>;
+	PL
+	nodes=n2 start 1 './task saved >result; exit' --checkpoint-every 1h --checkpoint-file saved
+	save
+	save
+	here mosixctl checkpoint --verify saved
+	here sh -c 'echo 2 >input'
+	lose_guests n2
+	wait_for 60 is_stalled
+	assert_match "$(here mosixctl explain "$job" | tr -s '\n ' ' ')" 'input has changed.*mosixctl update'
+	here mosixctl update --overwrite "$job"
+	here touch go
+	here timeout 200 mosixctl wait "$job"
+	assert_eq "$(here cat result)" 2
+}
+try "a family waits for its user if a child's file has changed" changed_input
+
 campaign || exit 0
 
 with_make() {

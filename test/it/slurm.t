@@ -92,17 +92,21 @@ job_is_lost() {
 step "a job that is lost and may not start again has the state NODE_FAIL" job_is_lost
 
 updates() {
-	local id
+	local id first
 	id=$(sbatch -t 60 --wrap 'exec sleep 1000')
 	slurm scontrol update JobId="$id" TimeLimit=30
 	shows 30:00 squeue -h -j "$id" -o %l
 	refuses "cannot update 'Partition'" scontrol update JobId="$id" Partition=long
-	slurm scancel "$id"
+	first=$id
+	id=$(sbatch -d "afterany:$id" -t 600 --signal=B:USR1@59 --wrap 'exec sleep 1000')
+	slurm scontrol update JobId="$id" TimeLimit=1
+	slurm scancel "$first"
+	wait_for 20 has_state "$id" 'FAILED|0:10'
 	id=$(sbatch -a 1-3%1 --wrap 'exec sleep 1000')
 	slurm scontrol update job "$id" ArrayTaskThrottle=2
 	wait_for 20 shows 'R R' squeue -h -t R -j "$id" -o %t
 }
-step "scontrol update changes a time limit and a throttle" updates
+step "scontrol update changes a time limit, its --signal, and a throttle" updates
 
 signal_and_requeue() {
 	local id

@@ -59,5 +59,23 @@ array() {
 	update --at-once 2 --time-limit 1h "$job"
 	wait_for 20 has_started 'task-1 task-2'
 	assert_eq "$(field "${job}_1" time_limit_s) $(field "${job}_2" time_limit_s)" '3600 3600'
+	refused 'not all of its tasks.*only root' --time-limit 2h "$job"
+	refused 'no array' --at-once 3 "${job}_1"
 }
 try "an array runs more tasks at once, and passes a time limit on to them" array
+
+called() {
+	local gate attached
+	afresh
+	gate=$(gate)
+	here sh -c 'mosix-run -J called --after "$0" --time-limit 1h true & echo $! >pid; wait $!' "$gate" &
+	attached=$!
+	wait_for 20 update --time-limit 30m --name called
+	here sh -c 'kill -STOP $(cat pid); : >go'
+	ends_with 0 "$gate"
+	wait_for 20 is_granted
+	here sh -c 'kill -CONT $(cat pid)'
+	wait $attached
+}
+is_granted() { update --time-limit 1m --name called && refused 'only root' --time-limit 2m --name called; }
+try "a job cannot grow between its turn and its start" called

@@ -323,7 +323,8 @@ static void series_succeeded(struct job *j, const char *warning)
 
 	c->saved_usec = clock_usec();
 	c->recoveries = c->failures = 0;
-	if (j->former_cpu.flag_count) {
+	if (j->former_cpu.flag_count || !c->was_saved) {
+		c->was_saved = true;
 		cpu_done(&j->former_cpu);
 		(void)job_write_record(j);
 	}

@@ -99,7 +99,8 @@ static struct job *find_family_to_take_back(const struct job *child)
 
 	/* A borrowed process runs on in the root. */
 	if (!root || !child->spec->recover || child->life.is_killed ||
-	    (child->spec->split && child->copy.gen == 1))
+	    (child->spec->split && child->copy.gen == 1) ||
+	    (!root->checkpoints.was_saved && !root->spec->restore_file))
 		return NULL;
 	return job_accepts(root, LIFE_ON_CHILD_LOST) ? root : NULL;
 }
@@ -243,17 +244,17 @@ static void tell_of_wait(struct job *j, const char *why)
 	deputy_send_notice(j, e.text);
 }
 
-static void await_user(struct job *j, const char *why)
+void recovery_await_user(struct job *j, const char *why)
 {
 	struct err e;
 
-	err_set(&e, 0, "its recovery waits for you (see mosixctl explain %s): %s",
+	if (!job_awaits_recovery(j))
+		return;
+	err_set(&e, 0, "its recovery had to wait for you (see mosixctl explain %s): %s",
 		jobid_str(j->id).s, why);
 	deputy_send_notice(j, e.text);
-	job_end(j, NULL, why);
 	j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 	j->checkpoints.awaits_user = true;
-	job_send_kill(j);
 }
 
 void recovery_await_node_for_child(struct job *root, Mosix__NodeInfo **cpu)
@@ -283,7 +284,9 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->checkpoints.recoveries -= j->checkpoints.recoveries > 0;
 		job_send_kill(j);
 	} else if (m->error && m->text && m->cause == CAUSE_FILES && may_recover(j)) {
-		await_user(j, m->text);
+		job_end(j, NULL, m->text);
+		recovery_await_user(j, m->text);
+		job_send_kill(j);
 	} else if (m->refused) {
 		job_end(j, NULL, m->text);
 		/* A refusal does not count as a try: wait until a node takes the job. */

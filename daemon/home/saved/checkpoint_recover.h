@@ -22,6 +22,8 @@ bool recovery_takes_family_back(const struct job *child, const char *why);
  * has that @cpu, a recovery takes it over, and waits for one.
  */
 void recovery_await_node_for_child(struct job *root, Mosix__NodeInfo **cpu);
+/* Call it when a restore has ended because files differ. A recovery then waits for its user. */
+void recovery_await_user(struct job *j, const char *why);
 /* Tells the user if the recovery waits for that write of the job's record. */
 void recovery_note_failed_write(struct job *j, int r);
 /* Call it if the job's node has lost its link. A recovery that waits for the disk chooses anew. */

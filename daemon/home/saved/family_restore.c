@@ -281,6 +281,8 @@ static void fail_root(struct job *root, struct err why)
 	job_end(root, NULL, why.text);
 	if (cpu)
 		recovery_await_node_for_child(root, &cpu);
+	else if (why.cause == CAUSE_FILES)
+		recovery_await_user(root, why.text);
 }
 
 static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -328,6 +330,16 @@ void family_restore_on_loaded(struct mosixd *d, uint32_t from, Mosix__Checkpoint
 		r->loading = r->searched = 0;
 		r->failure.text[0] = '\0';
 	}
+}
+
+void family_restore_on_refusal(const struct job *j, const char *why)
+{
+	struct restore *r = find_restore(j->spec->parent);
+
+	if (!r || r->problem.text[0])
+		return;
+	note_problem(r, why);
+	r->problem.cause = CAUSE_FILES;
 }
 
 void family_restore_on_job_ended(struct job *j)

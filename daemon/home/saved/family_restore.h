@@ -11,6 +11,8 @@
 
 /* Handles the report of FAMILY_LOAD. May steal m->family. */
 void family_restore_on_loaded(struct mosixd *d, uint32_t from, Mosix__CheckpointResult *m);
+/* Call it if @j has not started because its files differ. */
+void family_restore_on_refusal(const struct job *j, const char *why);
 void family_restore_on_job_ended(struct job *j);
 void family_restore_on_link_down(const struct node *n);
 void family_restore_forget(const struct job *root);

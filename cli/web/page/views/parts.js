@@ -11,7 +11,7 @@ const TONES = new Map(Object.entries({
 	good: ['alive', 'running', 'done'],
 	busy: ['moving', 'starting'],
 	warn: ['suspect', 'unlinked', 'draining', 'frozen', 'stopped', 'parked'],
-	bad: ['dead', 'unreachable', 'killed', 'lost', 'timeout', 'signal', 'exit'],
+	bad: ['dead', 'unreachable', 'stalled', 'killed', 'lost', 'timeout', 'signal', 'exit'],
 }).flatMap(([tone, states]) => states.map(state => [state, tone])));
 
 /** Returns the class that colours a state, by its first word. @param {string} state */
