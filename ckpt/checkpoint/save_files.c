@@ -167,12 +167,12 @@ static int choose_files(struct save_files *s, int root)
 	s->files = calloc(list->n_files + 1, sizeof(*s->files));
 	if (!s->files)
 		return -ENOMEM;
+	s->count = 0;
 	for (size_t i = 0; i < list->n_files; i++)
 		if (S_ISREG(list->files[i]->mode) && list->files[i]->uses != KEPT_WATCHED)
 			s->files[s->count++] = (struct candidate){list->files[i], -1};
 	qsort(s->files, s->count, sizeof(*s->files), compare_candidates);
 	for (struct candidate *c = s->files; c < s->files + s->count; c++) {
-		/* NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): count starts at 0 */
 		uint64_t *room = parks && kept_is_program(c->file) ? &for_programs : &for_files;
 
 		if (c->file->uses & KEPT_FOREIGN) {

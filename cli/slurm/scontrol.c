@@ -154,7 +154,7 @@ static bool read_change(Mosix__Request *q, const char *key, const char *value)
 static void update(char **words)
 {
 	Mosix__Request q = client_request(MOSIX__REQUEST_OP__OP_UPDATE);
-	const char *ids = NULL;
+	const char *ids = "";
 	struct job_list list;
 	struct err e;
 
@@ -162,14 +162,16 @@ static void update(char **words)
 		char *value = *words;
 		const char *key = strsep(&value, "=");
 
-		if (!strcasecmp(key, "JobId") || !strcasecmp(key, "Job"))
-			ids = value ? value : words[1] ? *++words : NULL;
+		if (!value && words[1])
+			value = *++words;
+		if (value && (!strcasecmp(key, "JobId") || !strcasecmp(key, "Job")))
+			ids = value;
 		else if (!value || !read_change(&q, key, value))
 			fail("MOSIX cannot update '%s', only a job's TimeLimit, MinMemoryNode and "
 			     "ArrayTaskThrottle",
 			     key);
 	}
-	if (!ids)
+	if (!*ids)
 		fail("update needs JobId=ID");
 	list = find_jobs(ids, 0);
 	if (!strchr(ids, '_'))

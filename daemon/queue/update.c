@@ -146,15 +146,22 @@ static void update_started(struct job *j, uint32_t uid, const Mosix__Request *m)
 static int update_job(struct mosixd *d, struct waiting_job *w, struct job *j, uint32_t uid,
 		      const Mosix__Request *m, struct err *e)
 {
-	_cleanup_(msg_freep) Mosix__JobStart *start = j ? nullptr : waiting_request(w);
-	const Mosix__JobSpec *s = j ? j->spec : start ? start->spec : nullptr;
-	int r = s ? check_spec(s, m, e) : err_set(e, -EIO, "the job's record cannot be read");
+	_cleanup_(msg_freep) Mosix__JobStart *start = !j && w ? waiting_request(w) : nullptr;
+	const Mosix__JobSpec *s;
+	int r;
 
+	if (j)
+		s = j->spec;
+	else if (start)
+		s = start->spec;
+	else
+		return err_set(e, -EIO, "the job's record cannot be read");
+	r = check_spec(s, m, e);
 	if (r == 0 && m->has_priority)
 		r = check_priority(d, s, uid, m->priority, e);
-	if (r == 0 && !j && !w->array && (m->roll_back || m->overwrite))
+	if (r == 0 && !j && w && !w->array && (m->roll_back || m->overwrite))
 		r = err_set(e, -EAGAIN, "job %s has no checkpoint yet", jobid_str(s->job).s);
-	if (r == 0 && !j && (w->life.state == LIFE_CALLED || w->parts))
+	if (r == 0 && !j && w && (w->life.state == LIFE_CALLED || w->parts))
 		r = check_granted(s, uid, m, e);
 	if (r == 0 && j)
 		r = check_started(j, uid, m, e);
