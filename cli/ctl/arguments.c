@@ -72,7 +72,7 @@ static const struct option {
 	{'U', "until", "TIME", offsetof(struct ctl, until), "leave out jobs that ended after TIME"},
 	{'+', "now", NULL, offsetof(struct ctl, now), "show how much of each node each user holds"},
 	{':', "time-limit", "TIME", offsetof(struct ctl, time_limit),
-	 "end the job when it has run this long, or never: none"},
+	 "end the job when it has run this long; none lifts the limit"},
 	{'m', "memory", "SIZE", offsetof(struct ctl, memory), "memory that the job will need"},
 	{'*', "at-once", "N", offsetof(struct ctl, at_once),
 	 "run at most N tasks of the array at a time; 0: all"},

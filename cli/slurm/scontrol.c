@@ -215,8 +215,7 @@ int scontrol_main(int argc, char **argv)
 			(void)signal(SIGTERM, SIG_IGN);
 	} else {
 		fail("cannot do '%s'; MOSIX has show job, show hostnames, show config, update, and "
-		     "hold, "
-		     "release or requeue with an ID",
+		     "hold, release or requeue with an ID",
 		     words[0] ? words[0] : "");
 	}
 	while (*++words)

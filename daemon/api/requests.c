@@ -161,8 +161,8 @@ static void explain_lost(struct job *j, const struct requester *who)
 		(char *)"It has been lost, and waits for its recovery.",
 		j->end.reason,
 		(char *)"Mend those files and use mosixctl continue, or give the option to "
-			"mosixctl "
-			"update. Before you restore it by hand, end it with mosixctl kill -KILL.",
+			"mosixctl update. Before you restore it by hand, end it with "
+			"mosixctl kill -KILL.",
 	};
 
 	m.job = j->id;

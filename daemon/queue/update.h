@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes a job's priority, limits and interval of checkpoints, for mosixctl update and priority.
- */
+/* Changes a job's priority, limits and interval of checkpoints. */
 #ifndef MOSIX_DAEMON_QUEUE_UPDATE_H
 #define MOSIX_DAEMON_QUEUE_UPDATE_H
 

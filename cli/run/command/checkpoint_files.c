@@ -36,8 +36,7 @@ static int prepare_series(struct run_checkpoint *c, struct run_opts *o, struct e
 	return 0;
 }
 
-/* A job from an older checkpoint, or from a copy, must not displace the newer ones of its series.
- */
+/* A job from an older or copied checkpoint must not displace the newer ones of its series. */
 static void go_on_saving(const struct run_checkpoint *c, struct run_opts *o)
 {
 	const Mosix__JobSpec *saved = c->head.fields->spec;

@@ -21,7 +21,7 @@ int store_process_start(struct store_process *s, const char *verb,
 pid_t store_process_pid(const struct store_process *s);
 /* Returns the socket for the images, which the caller then owns, or -1 if it is taken. */
 int store_process_take_stream(struct store_process *s);
-/* The same for a restore, which must then call the next. */
+/* Returns that socket for a restore, which must end with store_process_end_restore(). */
 int store_process_share_stream(const struct store_process *s);
 /* Waits until mosix-store has ended. It takes its changes back unless the restore @succeeds. */
 void store_process_end_restore(struct store_process *s, bool succeeds);

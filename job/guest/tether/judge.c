@@ -274,8 +274,7 @@ static void pull_for_address(struct trial *t)
 	t->verdict->cause = PULL_LISTENS;
 }
 
-/* getaddrinfo() sends this only to sort its results. Those who list addresses also ask for links.
- */
+/* getaddrinfo() sends this only to sort its results. A list of addresses needs the links too. */
 static bool is_sorting_request(const struct trial *t)
 {
 	struct nlmsghdr h = {};
