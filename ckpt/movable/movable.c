@@ -52,9 +52,9 @@ static void check_numbered_files(struct look *l)
 {
 	unsigned int kinds = look_wants(l, RESOURCE_UPDATED_FILE) ? NUMBERED_UPDATED : 0;
 
-	if (look_wants(l, RESOURCE_LOCKED_FILE) && TEST_NUMBER("node/notes-numbers", 1))
+	if (look_wants(l, RESOURCE_LOCKED_FILE))
 		kinds |= NUMBERED_LOCKED;
-	if (kinds)
+	if (kinds && TEST_NUMBER("node/notes-numbers", 1))
 		(void)numbered_files_each(l->snapshot, kinds, report_if_renumbered, l);
 }
 
