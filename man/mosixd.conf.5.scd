@@ -66,7 +66,7 @@ settings stay.
 *grace* = _SECONDS_
 	How long jobs outlive a lost node. A job that has lost its home is frozen after this time, and killed after
 	twice this time. Ten seconds after that, its home counts it as lost. A detached job is lost only after a week,
-	unless it has *--checkpoint-every* or *--retry*. The value must be the same on all nodes. Default: 120.
+	unless it has *--retry* or can be recovered from a checkpoint. The value must be the same on all nodes. Default: 120.
 
 # [GUESTS]
 

@@ -24,6 +24,7 @@
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/reports.h"
+#include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/saved/former_job.h"
 #include "daemon/home/start/start_order.h"
 #include "job/container/job_spec.h"
@@ -172,7 +173,11 @@ int jobs_on_list(struct mosixd *d, uint32_t from, Mosix__GuestList *m)
 
 bool job_waits_for_node(const struct job *j)
 {
-	return j->spec->detach && !job_spec_needs_lease(j->spec);
+	const struct job *root = j->spec->parent ? jobs_find(j->d, j->spec->parent) : j;
+
+	if (!j->spec->detach || job_spec_has_retries(j->spec))
+		return false;
+	return !j->spec->recover || (root && !recovery_has_checkpoint(root));
 }
 
 void jobs_node_dead(struct node *n, bool detached)

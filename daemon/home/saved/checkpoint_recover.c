@@ -93,14 +93,18 @@ static bool is_known_gone(const struct job *j, const Mosix__GuestExited *report)
 	       !(j->spec->spread && job_is_sought(j));
 }
 
+bool recovery_has_checkpoint(const struct job *j)
+{
+	return j->checkpoints.was_saved || j->spec->restore_file;
+}
+
 static struct job *find_family_to_take_back(const struct job *child)
 {
 	struct job *root = jobs_find(child->d, child->spec->parent);
 
 	/* A borrowed process runs on in the root. */
 	if (!root || !child->spec->recover || child->life.is_killed ||
-	    (child->spec->split && child->copy.gen == 1) ||
-	    (!root->checkpoints.was_saved && !root->spec->restore_file))
+	    (child->spec->split && child->copy.gen == 1) || !recovery_has_checkpoint(root))
 		return NULL;
 	return job_accepts(root, LIFE_ON_CHILD_LOST) ? root : NULL;
 }

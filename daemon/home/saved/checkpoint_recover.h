@@ -5,6 +5,8 @@
 
 #include "daemon/home/life.h"
 
+/* True if the job has a checkpoint to go back to. */
+bool recovery_has_checkpoint(const struct job *j);
 /* Returns what the table of life.h needs to know of a recovery. */
 uint32_t recovery_facts(const struct job *j);
 /* These perform its actions, from PLAN_RECOVERY to GIVE_UP_RECOVERY. */
