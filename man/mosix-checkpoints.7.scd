@@ -57,7 +57,8 @@ _/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. An upgrade keeps that file, and r
 # RECOVERY
 
 Home restores a detached job with *--checkpoint-every* if its node reboots or stays unreachable. If the job has finished there
-but home has not heard of it, its last part runs again. A job that has no checkpoint yet is lost. While home is down, nobody restores the job.
+but home has not heard of it, its last part runs again. A job that has no checkpoint yet waits for its node, and is lost if
+that has rebooted. While home is down, nobody restores the job.
 
 A recovery may have to wait for a node, or for you if it cannot undo the job's changes to files; the job is then
 _stalled_. *mosixctl explain* says
@@ -72,12 +73,13 @@ A checkpoint holds the files that the job has open or mapped, and its programs a
 
 A restored job repeats all that it did after the checkpoint. So the restore first undoes the job's changes:
 
-- It puts back the saved files that are gone, and resets the private temporary files that the job had closed.
+- It puts back the saved files that are gone.
 - It cuts off what the job has appended to a file, and keeps that part beside it as _.NAME.later-N_. This covers standard
   output and error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
 - It renames the job's newer files and directories to _.NAME.later-N_.
-- With *--roll-back*, it gives the job's open files their saved contents. Use that for a database, and end its other users
-  first. Do not replace a database with a copy (DATABASES in *mosix-consistency*(7)).
+- With *--roll-back*, it gives the job's open files and private temporary files their saved contents. Use that for a
+  database, and end its other users first.
+  Do not replace a database with a copy (DATABASES in *mosix-consistency*(7)).
 
 If a program or library has changed, or an input was replaced, the job uses a private copy of the saved file. So the job
 misses later security fixes.
@@ -88,25 +90,30 @@ If the restore finds any other change, it names the files, changes nothing and f
 
 - a file that the job has rewritten, removed, linked or renamed; it may have renamed a new file over an old one;
 - a file of the job that another program has written too, or has open for writing. Files below the working directory that
-  changed before the first checkpoint count as the job's, and so may older ones that somebody has removed since. A failed restore's message in the job's output counts too;
+  changed before the first checkpoint count as the job's, and so may older ones that somebody has removed since.
+  A failed restore's message in the job's output counts too;
 - a closed file to which the job has appended, if home did not know its length. Home knows the visible files below the
-  working directory, and those that the job has written between earlier checkpoints;
-- any file that the job has written, if 64 later checkpoints or the restore of an earlier one lie in between;
-- after a power cut at home, a file that was written in the last seconds; *--roll-back* cuts it nevertheless;
-- at a new home, and on NFS, ZFS, overlayfs or a subvolume of btrfs, a file to which the job has appended.
+  working directory, and those that the job has written between earlier checkpoints.
+
+The restore also fails if home has not seen all that the job did since the checkpoint. That happens:
+
+- at a new home, and after a power cut at home or a restart of its *mosix-mfsd*;
+- if the job works or appends on NFS, ZFS, overlayfs or a subvolume of btrfs;
+- if the job has written thousands of files;
+- after 64 later checkpoints, or the restore of an earlier one.
 
 *--overwrite* then goes on with the files as they are, so lines may appear twice. Together with *--roll-back*, the restore
 first undoes as much as it can. That suits a program that rewrites a status file and appends its results. Neither keeps a
 copy of what the job writes over. Both options also hold for the job's later recoveries.
 
-In the places of the last item, and after a power cut, the restore may miss changes to closed files, and warns of that.
-Files may then also lack data from before the checkpoint, unless the job had called *fsync*(2).
+If the job works elsewhere, home does not see its changes to closed files on NFS and the like. After a power cut, files may
+lack data from before the checkpoint, unless the job had called *fsync*(2).
 
 ## Temporary files
 
 A checkpoint also holds the files and directories that the job has made and closed in _/tmp_,
-_/var/tmp_, _/dev/shm_, *$TMPDIR* and its working directories, and a restore puts back those that are gone. It
-resets only those that are temporary and private, as *mktemp*(1) makes them.
+_/var/tmp_, _/dev/shm_, *$TMPDIR* and its working directories, and a restore puts back those that are gone.
+*--roll-back* resets only those that are temporary and private, as *mktemp*(1) makes them.
 
 The checkpoint finds these files by their names in the job's memory. It may miss a name that the job computes anew,
 without a warning, so keep such files in a directory from *mktemp -d*. It may also save a file that the job only
@@ -125,7 +132,7 @@ change of a program that the checkpoint does not hold.
 
 # A NEW HOME
 
-If a job's home is gone for good, use *mosix-run --restore* _FILE_ *--new-home* on another node of the cluster. That
+If a job's home is gone for good, use *mosix-run --restore* _FILE_ *--new-home --overwrite* on another node of the cluster. That
 node must see the job's files under the same names, for example through NFS. For a job with *--net*, it must have the
 same _pool_ (*mosixd.conf*(5)). A home that was installed anew under its old number needs no option.
 

@@ -306,14 +306,6 @@ static bool stays_away(const Mosix__JobSpec *spec, const Mosix__JobSpec *saved)
 			      !array_has_id(spec->allowed, spec->n_allowed, spec->home));
 }
 
-static bool is_recovery(const Mosix__CheckpointRequest *m)
-{
-	const Mosix__JobSpec *spec = m->spec;
-
-	return spec->recover &&
-	       (spec->parent || !spec->restore_file || strcmp(spec->restore_file, m->path) != 0);
-}
-
 int load_files(struct store *s, const struct series *series, struct checkpoint_file *file,
 	       Kept__List *list, const uint8_t done[16])
 {
@@ -332,7 +324,6 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 		.list = list,
 		.tree = s->tree_fd,
 		.rolls_back = s->request->spec->roll_back,
-		.recovers = is_recovery(s->request),
 		.overwrites = s->request->spec->overwrite,
 		.original_runs = s->request->original_runs,
 		.keeps_output = s->request->spec->same_output,

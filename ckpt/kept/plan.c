@@ -359,17 +359,6 @@ static enum kept_action action_after_boot(const struct kept_restore *restore, co
 	return KEPT_REFUSE;
 }
 
-/* Nobody else uses a private temporary file. A recovery also sets aside a file that would otherwise
- * cost the job. */
-static bool wants_roll_back(const struct kept_restore *restore, const Kept__File *f)
-{
-	if (restore->rolls_back || kept_is_own_semaphore(f) ||
-	    (f->uses & KEPT_OWN && !restore->overwrites))
-		return true;
-	return restore->recovers && f->state == KEPT_REPLACED && f->uses & KEPT_WRITES &&
-	       !is_part_of_database(restore, f);
-}
-
 /* SQLite's index of a write-ahead log changes with every reader, and holds no data. */
 static bool holds_data(const struct kept_restore *restore, const Kept__File *f)
 {
@@ -389,7 +378,7 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 		err_set(remark, 0, "the name leads to a file of another kind or user");
 		can_roll_back = false;
 	}
-	if (can_roll_back && wants_roll_back(restore, f)) {
+	if (can_roll_back && (restore->rolls_back || kept_is_own_semaphore(f))) {
 		if (!restore->original_runs)
 			return KEPT_ROLL_BACK;
 		err_set(remark, 0,

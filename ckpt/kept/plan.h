@@ -42,7 +42,6 @@ struct kept_restore {
 	Kept__List *list;
 	int tree;        /* the home node's "/" */
 	bool rolls_back; /* --roll-back */
-	bool recovers;   /* --recover: nobody is there to answer a refusal */
 	bool overwrites; /* --overwrite */
 	bool original_runs;
 	bool keeps_output; /* the job gets its KEPT_OUTPUT again */

@@ -112,10 +112,8 @@ void preview_ask(const Mosix__CheckpointHead *head, struct witness_request *m,
 	memcpy(m->checkpoint, head->id.data, sizeof(m->checkpoint));
 	file = further->failed ? -ENOMEM : memfd_from("further", further->data, further->len);
 	if (file < 0 || unix_send_fd(child, m, sizeof(*m), file, 0) < 0 ||
-	    recv(child, m, sizeof(*m), 0) != sizeof(*m)) {
-		say("mosix-mfsd does not answer, so nothing would be cut from the job's files; see "
-		    "mosixctl check",
-		    false);
+	    recv(child, m, sizeof(*m), 0) != sizeof(*m) || (m->error && !m->len)) {
+		say(WITNESS_IS_SILENT, true);
 		return;
 	}
 	for (lines = witness_data(m); (line = witness_next_line(&lines));)

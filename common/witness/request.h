@@ -6,6 +6,7 @@
 #ifndef MOSIX_COMMON_WITNESS_REQUEST_H
 #define MOSIX_COMMON_WITNESS_REQUEST_H
 
+#include <errno.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
 
@@ -15,6 +16,11 @@
 #define WITNESS_SOCK "/run/mosix/witness.sock"
 /* Has an entry HOME.SEQ for each job that the witness follows. */
 #define WITNESS_JOBS "/run/mosix/witness"
+/* A reply has this error if the job's files forbid the restore. */
+#define WITNESS_REFUSED ENOTRECOVERABLE
+#define WITNESS_IS_SILENT                                                                \
+	"home's mosix-mfsd does not say what the job has written since the checkpoint; " \
+	"see mosixctl check and try again, or go on with --overwrite"
 
 enum witness_kind {
 	WITNESS_WATCH = 1, /* a checkpoint begins */

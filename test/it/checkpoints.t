@@ -263,7 +263,8 @@ goes_on_saving() {
 	wait_for 30 here test -e "mosix-$job.ckpt"
 	kill_job
 	assert_eq "$(here readlink saved)" "$latest"
-	restore saved
+	refused 'has not seen all' restore saved
+	restore saved --overwrite
 	wait_for 30 here test -e "saved.$((${latest#*.} + 2))" -a -e saved.1
 	kill_job
 }

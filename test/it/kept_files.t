@@ -839,8 +839,9 @@ waits() { # FILE REASON OPTION RESULT ARGUMENT...
 }
 try "--recover puts back and rolls back too" recovered count 'count is rolled back.*puts back [^ ]*/scratch' "${counts[@]}" --roll-back
 try "without --roll-back it waits for that option" waits count 'has changed' --roll-back 2 "${counts[@]}"
-try "--recover sets aside the file by which the job has replaced an open one" \
-	recovered state 'state is rolled back.*in .state.replaced-1' 'echo 1 >state; exec 3<>state' "$replaces"
+try "--roll-back sets aside the file by which the job has replaced an open one" \
+	recovered state 'state is rolled back.*in .state.replaced-1' 'echo 1 >state; exec 3<>state' "$replaces" --roll-back
+try "without that option it waits" waits state 'was replaced' --roll-back 2 'echo 1 >state; exec 3<>state' "$replaces"
 try "it waits if the job has replaced a closed one" waits state 'was replaced' --overwrite 3 'echo 1 >state' "$replaces"
 
 replaced_database() {
@@ -935,7 +936,8 @@ older() {
 	refused 'holds no files; restore it without --roll-back' saved.1 --roll-back
 	restore saved.1
 	run_out
-	restore saved.2 --roll-back
+	refused 'has not seen all' saved.2 --roll-back
+	restore saved.2 --roll-back --overwrite
 	run_out
 	has count 2
 }

@@ -95,11 +95,12 @@ temporary_and_empty() {
 		mosix-run -n n1 bash -c 't=$(mktemp); : >rows
 			for g in 1 2; do echo $(($(cat $t) + 1)) 1<>$t; gate $g; cat $t >>rows; done; rm $t' &
 		go_beyond $!; end $!; pass 2
-		mosix-run --restore saved 2>/dev/null; show rows
+		refused --restore saved | grep -o 'has changed\|CHANGED'
+		mosix-run --restore saved --roll-back 2>/dev/null; show rows
 	SH
-	)" 'rows: 1 2'
+	)" $'has changed\nrows: 1 2'
 }
-try "a private temporary file is reset, and a file that was empty is cut" temporary_and_empty
+try "only --roll-back resets a private temporary file, and a file that was empty is cut" temporary_and_empty
 
 newer_after_older() {
 	assert_match "$(script <<-'SH'
@@ -299,7 +300,7 @@ forgotten_checkpoint() {
 	keeps "$1" 'cannot tell what the job has written to out' <<-'SH'
 		run 'gate 1; gate 2; [ -e skip ] || echo result >out'; save $! older; pass 1; await 2; save $! saved
 		: >skip; pass 2; wait $!; mosix-run --restore older 2>/dev/null; rm skip
-		mosix-run --restore saved 2>/dev/null; echo NOTE >>out
+		mosix-run --restore saved --overwrite 2>/dev/null; echo NOTE >>out
 	SH
 }
 
@@ -709,9 +710,10 @@ unwatched() {
 		mosix-run -n n1 bash -c 'exec 3>>log; for g in 1 2; do echo $g >&3; gate $g; done' &
 		await 1; save $! "$PWD.saved"; pass 1; await 2; end $!; pass 2
 		refused -n n1 --restore "$PWD.saved" | grep -o 'written to .* since\|CHANGED'
-		mv log old; mosix-run -n n1 --restore "$PWD.saved" 2>&1 | grep -o 'has not seen all'; show old log
+		mv log old; refused -n n1 --restore "$PWD.saved" | grep -o 'has not seen all\|CHANGED'
+		mosix-run -n n1 --restore "$PWD.saved" --overwrite 2>&1 | grep -o 'has not seen all'; show old log
 	SH
-	)" $'written to log since\nhas not seen all\nold: 1 2\nlog: 1 2'
+	)" $'written to log since\nhas not seen all\nhas not seen all\nold: 1 2\nlog: 1 2'
 	lab sh n1 umount -l "$(directory)"
 }
 
@@ -719,7 +721,7 @@ unwatched() {
 has_saved_trail() { lab sh n1 sh -c "grep -r last-$$-$steps /var/lib/mosix/trails/*[0-9] && sync -f /var/lib/mosix"; }
 recovered() { # NODE
 	local job told=
-	[ "$1" != n1 ] || told='mosixctl: job [0-9.]+: home has not seen all [^:]*'
+	[ "$1" != n1 ] || told='mosixctl: [^(]*had to wait for you .*mosixctl: job [0-9.]+: home has not seen all [^:]*'
 	wait_for 60 no_link_down
 	job=$(script "$1" "last-$$-$steps" <<-'SH'
 		job=$(mosix-run -d -n "$1" -o out --recover --roll-back --checkpoint-every 1h --checkpoint-file saved \
@@ -730,6 +732,7 @@ recovered() { # NODE
 	wait_for 30 has_saved_trail
 	lab kill "$1"
 	lab start "$1"
+	[ "$1" != n1 ] || overwrite_unseen "$job"
 	wait_for 90 log_has n1 "Job $job is restored on"
 	assert_match "$(script "$job" <<<'pass 1; pass 2; mosixctl wait "$1"; sed -i /^mosix/d out; show out log .out.later-1')" \
 		"^$told"$'out: 1 2 3\nlog: 1 2 3\n.out.later-1: 2$'

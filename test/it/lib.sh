@@ -358,6 +358,12 @@ log_count() { lab sh -x "$1" journalctl -q -b -o cat -u mosixd | grep -cE "$2" |
 # and the pipeline with it.
 log_has() { [ "$(log_count "$1" "$2")" -gt "${3:-0}" ]; }
 
+# overwrite_unseen JOB: alice's job waits for her, because n1 has missed its writes; she lets it go on
+overwrite_unseen() {
+	wait_for 90 lab sh -u alice n1 sh -c "mosixctl explain $1 | tr -s '\\n ' ' ' | grep -e '--overwrite goes on.*mosixctl update'"
+	lab sh -u alice n1 mosixctl update --roll-back --overwrite "$1"
+}
+
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
 
 # Outside a step, bash would only complain and go on, so a step with a wrong first word would never run.

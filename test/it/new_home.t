@@ -18,6 +18,12 @@ series=(--recover --checkpoint-every 2 --checkpoint-file saved)
 at() { lab sh -u alice "$1" env -C "$job_base/work/$name" "${@:2}"; }
 refused() { assert_match "$(fails "${@:2}" 2>&1)" "$1"; }
 is_dead() { [ "$(see n2 "${1:-n3}")" = dead ]; }
+# A new home has not seen what the job has written.
+needs_only_overwrite() { # NODE FILE
+	local said
+	said=$(fails at "$1" mosixctl checkpoint --verify "$2")
+	[[ $said == *obstacle:*--new-home* && -z $(sed -n '/obstacle:/{/--overwrite/!p}' <<<"$said") ]]
+}
 
 lost_home() { # NODE
 	local old
@@ -30,11 +36,11 @@ lost_home() { # NODE
 	lab kill n3
 	wait_for 60 is_dead
 	refused 'n3, does not answer; if it is gone for good' at n2 mosix-run -d --restore saved
-	assert_match "$(at n2 mosixctl checkpoint --verify saved)" 'would restore now.*--new-home'
+	needs_only_overwrite n2 saved
 	at n2 install -m 644 saved /tmp/saved
 	refused 'only user 1001 can restore it' lab sh -u bob n2 mosix-run --restore /tmp/saved --new-home
 	at n2 rm /tmp/saved
-	job=$(at n2 mosix-run -d -n 2 --restore saved --new-home --recover --checkpoint-every 1h)
+	job=$(at n2 mosix-run -d -n 2 --restore saved --new-home --overwrite --recover --checkpoint-every 1h)
 	wait_for 60 fails lab sh n1 pgrep -f 'ledger[.]py'
 	job_goes_on "$name"
 	wait_for 60 at n2 test -e "mosix-$job.ckpt"
@@ -68,7 +74,7 @@ not_again() {
 	wait_for 60 is_dead
 	at n2 touch go
 	for kind in series single parked; do
-		new=$(at n2 mosix-run -d -n 2 --restore $kind --new-home)
+		new=$(at n2 mosix-run -d -n 2 --restore $kind --new-home --overwrite)
 		at n2 mosixctl wait "$new"
 	done
 	at n2 rm go
@@ -90,8 +96,8 @@ cut_off() {
 	at n3 mosixctl checkpoint "$old" saved
 	lab net n3 cut
 	wait_for 60 is_dead
-	wait_for 60 at n2 mosixctl checkpoint --verify saved
-	job=$(at n2 mosix-run -d -n 2 --restore saved --new-home 2>"$test_tmp/said")
+	wait_for 60 needs_only_overwrite n2 saved
+	job=$(at n2 mosix-run -d -n 2 --restore saved --new-home --overwrite 2>"$test_tmp/said")
 	lab sh n2 systemctl restart mosixd
 	lab net n3 heal
 	assert_match "$(<"$test_tmp/said")" "if n3 is only cut off, job $old may still run"
@@ -110,8 +116,8 @@ replace_cut_off() {
 	at n3 mosixctl checkpoint "$old" saved
 	lab net n3 cut
 	wait_for 60 is_dead
-	wait_for 60 at n2 mosixctl checkpoint --verify saved
-	job=$(at n2 mosix-run -d -n 1 --restore saved --new-home "$@")
+	wait_for 60 needs_only_overwrite n2 saved
+	job=$(at n2 mosix-run -d -n 1 --restore saved --new-home --overwrite "$@")
 }
 
 # spared_until COMMAND...: n3 is back, and kills $old only after COMMAND
@@ -133,8 +139,8 @@ later_try() {
 	at n3 touch fail
 	wait_for 200 at n3 sh -c '[ "$(wc -l <tries)" = 2 ]'
 	wait_for 60 is_dead
-	wait_for 60 at n2 mosixctl checkpoint --verify saved
-	job=$(at n2 mosix-run -d -n 1 --restore saved --new-home)
+	wait_for 60 needs_only_overwrite n2 saved
+	job=$(at n2 mosix-run -d -n 1 --restore saved --new-home --overwrite)
 	lab net n3 heal
 	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
 	refused 'killed|restored it' at n3 timeout 60 mosixctl wait "$old"
@@ -206,8 +212,8 @@ second_new_home() {
 	second=$job
 	at n2 mosixctl checkpoint "$second" again
 	lab net n2 cut
-	wait_for 60 at n1 mosixctl checkpoint --verify again
-	job=$(at n1 mosix-run -d -n 1 --restore again --new-home 2>"$test_tmp/said")
+	wait_for 60 needs_only_overwrite n1 again
+	job=$(at n1 mosix-run -d -n 1 --restore again --new-home --overwrite 2>"$test_tmp/said")
 	lab net n3 heal
 	wait_for 60 log_has n3 "Job $old is killed: its user has restored it"
 	lab net n2 heal
@@ -230,8 +236,8 @@ lost_family() {
 	at n3 mosixctl checkpoint "$job" saved
 	lab kill n3
 	wait_for 60 is_dead
-	assert_match "$(at n2 mosixctl checkpoint --verify saved)" 'would restore now.*--new-home'
-	job=$(at n2 mosix-run -d --on n2 --restore saved --new-home)
+	needs_only_overwrite n2 saved
+	job=$(at n2 mosix-run -d --on n2 --restore saved --new-home --overwrite)
 	wait_for 60 fails lab sh n1 pgrep -x task
 	at n2 mosixctl checkpoint "$job" again
 	kill_job

@@ -74,6 +74,24 @@ silent_home() {
 }
 try "a job that has lost its lease resumes when its home answers again" silent_home
 
+# The recovery of the second job shows that home has given the node up.
+before_first_checkpoint() {
+	local early
+	wait_for 30 no_link_down
+	new_directory
+	early=$(here mosix-run -d -n 2 -o /dev/null --checkpoint-every 1h sh -c 'trap "exit 7" USR1; while sleep 0.1; do :; done')
+	ledger_start 1 -n 2 "${series[@]}"
+	next_checkpoint
+	signal_daemon STOP
+	wait_for 60 is_recovered
+	signal_daemon CONT
+	ledger_ends_well 1
+	wait_for 30 no_link_down
+	here mosixctl kill -USR1 "$early"
+	assert_status 7 here mosixctl wait "$early"
+}
+try "a job that has no checkpoint yet waits for its node" before_first_checkpoint
+
 limits_of_recovery() {
 	wait_for 30 no_link_down
 	ledger_start 1 -n 2 "${series[@]}"
@@ -291,11 +309,13 @@ server_crashes() {
 	wait_for 30 lab sh n1 test -e /run/mosix-fail/witness.restore.reached
 	lab sh n1 sh -c 'kill -KILL $(pgrep -x mosix-mfsd); rm /run/mosix-fail/witness.restore*'
 	wait_for 30 log_has n1 "Job $job goes back to its last checkpoint: home has lost the list"
+	overwrite_unseen "$job"
 	here touch go
 	here mosixctl wait "$job"
 }
 try "a job is recovered although home's file server crashes meanwhile" server_crashes
-try "a job that ran at home is recovered after a power cut there" recovered power_cut_at_home true n1
+power_cut_and_consent() { power_cut_at_home && overwrite_unseen "$job"; }
+try "a job that ran at home waits for its user after a power cut there" recovered power_cut_and_consent true n1
 
 # The job may run only on n2, so its recovery waits, and home finds the old copy first.
 found_again() {
@@ -334,6 +354,7 @@ while signal.sigwait(signals) == signal.SIGUSR1: os.unlink("draft")')
 	lab sh n1 sync
 	"$@"
 	lab net n2 heal
+	[ "$1" != power_cut_at_home ] || overwrite_unseen "$job"
 	wait_for 60 is_recovered
 	here mosixctl kill -USR2 "$job"
 	here mosixctl wait "$job"
@@ -393,7 +414,7 @@ signal_before_checkpoint() {
 	here mosixctl kill -RTMIN "$job"
 	wait_for 10 here test -e got
 	here mosixctl checkpoint "$job" saved
-	power_cut_at_home
+	power_cut_and_consent
 	wait_for 60 is_recovered
 	job_move bash n2 # a repeated signal has come by then
 	here touch go

@@ -184,17 +184,17 @@ try "root makes none when the job is saved and restored" every_file_is_restored
 
 # ---------------------------------------------------------------- files that the user cannot open
 
-own_modes() { # [PARENT]
-	new_work "$@"
+own_modes() { # [PARENT OPTION]
+	new_work "${@:1:1}"
 	start "$top/every_file.py read_only deleted"
 	travels right
 	save_and_end
-	restore n1
+	restore n1 "${@:2}"
 	answers right
 	end_job
 }
 try "a job writes to a read-only file of its user wherever it runs" own_modes
-try "it also does where root has no rights" own_modes "$top/nfs/alice"
+try "it also does where root has no rights" own_modes "$top/nfs/alice" --overwrite
 
 watches() {
 	new_work

@@ -202,7 +202,8 @@ compilers() {
 		%.o: ; @mkdir -p ready.$$(($* % 2)); gcc -O2 -c -o $@ a.c; sleep 0.3
 	MK
 	here sh -c 'seq 40 | sed "s/.*/int f&(int n) { int s = 0; while (n--) s += s % & + n; return s; }/" >a.c; gcc -O2 -c a.c'
-	busy_family 'until [ -e go ]; do make -rsBj2 || echo failed; done; make -rsBj2 && cmp a.o 3.o && echo right' --roll-back
+	busy_family 'until [ -e go ]; do make -rsBj2 || echo failed; done; make -rsBj2 && cmp a.o 3.o && echo right' \
+		--roll-back --overwrite
 }
 try "make goes on with compilers that were saved at any moment" compilers
 
@@ -583,7 +584,7 @@ wake_daemon() {
 	lab sh n2 systemctl kill --kill-whom=main -s CONT mosixd
 	assert_eq "$states" 1 "the freezers of the old children"
 }
-power_cut_at_home() { lab kill n1 && lab start n1; }
+power_cut_at_home() { lab kill n1 && lab start n1 && overwrite_unseen "$job"; }
 try "a family is recovered when a child's node hangs; the old child stops first" recovered hang_daemon wake_daemon
 try "a family is recovered when a child's node loses power" recovered "lab kill n2" "lab start n2"
-try "a family is recovered after a power cut at home" recovered power_cut_at_home true
+try "a family waits for its user after a power cut at home" recovered power_cut_at_home true

@@ -88,7 +88,7 @@ make_checkpoint() {
 # The restored job repeats the lines that it wrote after its checkpoint.
 open_checkpoint() {
 	at allsorts
-	here sh -c 'mosix-run -n n2 --restore saved | head -n 20 >again'
+	here sh -c 'mosix-run -n n2 --restore saved "$@" | head -n 20 >again' - "${without_log[@]}"
 	assert_eq "$(here sh -c 'tail -n +2 out | grep -Fxf again')" "$(here cat again)"
 	assert_eq "$(here grep -c . again)" 20
 }
@@ -109,7 +109,7 @@ open_series() {
 	ends_with 137
 	here mosixctl checkpoint --verify saved
 	assert_match "$(here mosixctl checkpoint --info saved)" 'ledger.py 24.*libc'
-	restore -n n1 --checkpoint-every 1 --checkpoint-file saved
+	restore -n n1 --checkpoint-every 1 --checkpoint-file saved "${without_log[@]}"
 	job_move "$name" n2
 	next_checkpoint
 	kill_job
@@ -221,6 +221,7 @@ make_build() {
 	wait_for 60 here test -e ready
 	save
 	kill_job
+	wait_for 20 lab sh n1 test ! -L "/run/mosix/witness/$job" -a ! -e "/run/mosix/witness/$job" # its write log is closed
 }
 
 open_build() {
@@ -368,7 +369,8 @@ upgraded() {
 
 for release in "${releases[@]}"; do
 	[[ $release =~ ^(${RELEASES:-.}) ]] || continue
-	old=${release%:*} commit=${release#*:}
+	old=${release%:*} commit=${release#*:} without_log=()
+	is_since 0.4.0 || without_log=(--overwrite)
 	try_or_end "$old is built" built
 	lab down
 	lab_command=$(<"$test_tmp/tree")/test/lab/lab

@@ -137,7 +137,9 @@ not_kept() {
 	here sh -c 'mv gone away; mv replaced old; touch replaced; echo >>sleep'
 	is_refused 'obstacle: [^ ]*/gone' 'obstacle: [^ ]*/replaced' 'obstacle: [^ ]*/sleep has changed'
 	here sh -c 'mv away gone; mv old replaced; cp /usr/bin/sleep .'
-	restores
+	is_refused 'obstacle: [^ ]*/gone has changed' 'obstacle: [^ ]*/replaced has changed'
+	job=$(here mosix-run -d --restore saved --overwrite)
+	kill_job
 }
 try "--verify checks named pipes, and the files that a checkpoint does not hold" not_kept
 

@@ -354,12 +354,9 @@ static int rewind_job(struct guest *g, struct err *e)
 	if (r == 0 && m.error && m.len)
 		held_warnings.count = 0;
 	later_writes_release(g);
-	if (r == -ENOTTY && later.state == LATER_MARKED && !g->copy.spec->overwrite)
-		return err_because(
-			e, -EIO, CAUSE_FILES,
-			"home's mosix-mfsd does not say what the job has written since the "
-			"checkpoint; try again, or go on with --overwrite");
 	if (r == -ENOTTY || (r == 0 && m.error && !m.len)) {
+		if (!g->copy.spec->overwrite)
+			return err_because(e, -EIO, CAUSE_FILES, WITNESS_IS_SILENT);
 		move_warn_of_harm(g, "home cannot tell what the job has written since the "
 				     "checkpoint, so nothing is cut; look for repeated output");
 		return 0;
@@ -369,7 +366,7 @@ static int rewind_job(struct guest *g, struct err *e)
 			       "cannot ask home what the job has written since the checkpoint");
 	/* ESTALE: the witness was restarted, and has lost what this restore had told it. */
 	for (lines = witness_data(&m); (line = witness_next_line(&lines));) {
-		if (m.error == ECANCELED)
+		if (m.error == WITNESS_REFUSED)
 			return err_because(e, -EIO, CAUSE_FILES, "%s", line);
 		if (m.error)
 			return err_because(e, -EIO,

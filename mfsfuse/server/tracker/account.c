@@ -2,8 +2,6 @@
 /* Writes one line for each verdict; see account.h. */
 #include "mfsfuse/server/tracker/account.h"
 
-#include <errno.h>
-
 #include "common/files/name_list.h"
 
 static const struct {
@@ -23,7 +21,7 @@ static const struct {
 	[VERDICT_SHORTER] = {"output from before the checkpoint is missing in ", ""},
 	[VERDICT_UNKNOWN] = {"cannot tell what the job has written to ", " since the checkpoint"},
 	[VERDICT_UNSEEN] = {"home went down before it had noted who wrote last to ",
-			    ", which only --roll-back undoes"},
+			    ", which only --roll-back --overwrite undoes"},
 	[VERDICT_DENIED] = {"no permission to undo what the job has written to ",
 			    " since the checkpoint"},
 	[VERDICT_IN_USE] = {"the saved job still runs, and has written to ", ""},
@@ -32,6 +30,8 @@ static const struct {
 };
 
 #define MAY_DESTROY "the job may write over "
+#define NOT_SEEN "home has not seen all that the job has written since the checkpoint"
+#define WAY_ON "; --overwrite goes on with the files as they are"
 
 static bool has_verdict(const struct step *s, int verdict)
 {
@@ -73,23 +73,25 @@ static void add_line(struct packer *out, const char *before, const char *names, 
 
 int account_refuse(const struct plan *p, struct err *e)
 {
-	const struct step *s = p->overwrites ? NULL : plan_find_doubt(p);
-	const bool is_judged = s && s->verdict > VERDICT_LEFT;
+	const struct step *s = plan_find_doubt(p);
 	struct name_list names;
 
-	if (!s)
+	if (p->overwrites || plan_may_undo(p))
 		return 0;
-	return err_set(e, -ECANCELED, "%s%s%s; --overwrite goes on with the files as they are",
-		       is_judged ? texts[s->verdict].before : MAY_DESTROY,
-		       is_judged ? find_names(p, has_verdict, (int)s->verdict, &names)
-				 : find_names(p, is_kept, KEEP_IMPOSSIBLE, &names),
-		       is_judged ? texts[s->verdict].after : "");
+	if (!s)
+		return err_set(e, -WITNESS_REFUSED,
+			       NOT_SEEN "; --roll-back --overwrite undoes what it has seen" WAY_ON);
+	if (s->verdict <= VERDICT_LEFT)
+		return err_set(e, -WITNESS_REFUSED, MAY_DESTROY "%s" WAY_ON,
+			       find_names(p, is_kept, KEEP_IMPOSSIBLE, &names));
+	return err_set(e, -WITNESS_REFUSED, "%s%s%s" WAY_ON, texts[s->verdict].before,
+		       find_names(p, has_verdict, (int)s->verdict, &names),
+		       texts[s->verdict].after);
 }
 
 void account_write(const struct plan *p, struct packer *out)
 {
-	static const char gap[] = "home has not seen all that the job has written since the "
-				  "checkpoint; look for half-written files and repeated output";
+	static const char gap[] = NOT_SEEN "; look for half-written files and repeated output";
 	struct name_list names;
 
 	for (int v = 0; v < VERDICTS; v++)
@@ -100,6 +102,6 @@ void account_write(const struct plan *p, struct packer *out)
 		add_line(out, MAY_DESTROY "the end of ", find_names(p, is_kept, KEEP_TAIL, &names),
 			 "; the restore copies that part to .NAME.later-N", false);
 	add_line(out, MAY_DESTROY, find_names(p, is_kept, KEEP_IMPOSSIBLE, &names), "", false);
-	if (p->is_blind || p->has_gap)
+	if (p->overwrites && (p->is_blind || p->has_gap))
 		pack_raw(out, gap, sizeof(gap));
 }

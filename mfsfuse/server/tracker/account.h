@@ -6,7 +6,7 @@
 #include "common/err.h"
 #include "mfsfuse/server/tracker/plan.h"
 
-/* Returns 0 if the job may go on, or else -ECANCELED with the first reason. */
+/* Returns 0 if the job may go on, or else -WITNESS_REFUSED with the first reason. */
 int account_refuse(const struct plan *p, struct err *e);
 /* Adds the lines to @out. */
 void account_write(const struct plan *p, struct packer *out);

@@ -304,11 +304,6 @@ bool local_files_is_mount_point(int dir, const char *name)
 	return fd == -EXDEV;
 }
 
-bool local_file_is_readable(const struct local_file *f)
-{
-	return faccessat(f->fd, "", R_OK, AT_EMPTY_PATH | AT_EACCESS) == 0;
-}
-
 int local_file_read(const struct local_file *f)
 {
 	int fd;

@@ -76,7 +76,6 @@ void local_files_each_stream(const struct local_files *all, pid_t deputy,
 
 /* Does not look at what is mounted there, whose server may hang. */
 bool local_files_is_mount_point(int dir, const char *name);
-bool local_file_is_readable(const struct local_file *f);
 /* Opens a regular file for reading. Returns the descriptor or a negative errno. */
 int local_file_read(const struct local_file *f);
 

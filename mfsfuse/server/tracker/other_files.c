@@ -82,8 +82,7 @@ static void add_directory(struct search *k, const char *path, int depth)
 			continue;
 		if (S_ISDIR(file.st.st_mode) && !path_set_has(&k->cleared, file.path))
 			add_directory(k, file.path, depth + 1);
-		else if (!path_set_has(&k->at_risk, file.path) &&
-			 !plan_comes_back(k->p, file.path) && local_file_is_readable(&file))
+		else if (!path_set_has(&k->at_risk, file.path) && !plan_comes_back(k->p, file.path))
 			plan_add_file(k->p, 0, &file, VERDICT_NONE, KEEP_IMPOSSIBLE);
 	}
 }

@@ -325,6 +325,8 @@ static enum verdict judge_name(const struct plan *p, const struct step *s,
 	/* The restore itself compares the files that the job has open. */
 	if (s->length.use && s->facts.renamed < p->epoch)
 		return VERDICT_NONE;
+	if (!f && write_log_is_nameless(&s->facts))
+		return VERDICT_NONE;
 	if (!f)
 		return was_there && s->facts.written != WRITE_LOG_FIRST_EPOCH ? VERDICT_GONE
 									      : VERDICT_NONE;
@@ -372,7 +374,9 @@ const struct step *plan_find_doubt(const struct plan *p)
 
 bool plan_may_undo(const struct plan *p)
 {
-	return (p->overwrites && p->rolls_back) || !plan_find_doubt(p);
+	if (p->overwrites && p->rolls_back)
+		return true;
+	return !p->is_blind && !p->has_gap && !plan_find_doubt(p);
 }
 
 void plan_leave(struct plan *p)

@@ -30,7 +30,7 @@ enum verdict {
 	VERDICTS,
 };
 
-/* What becomes of newer bytes that the restored job may write over. */
+/* The restored job may write over newer bytes. This says how the restore keeps them. */
 enum keep {
 	KEEP_NOTHING,
 	KEEP_TAIL,       /* what follows length.bytes is copied beside the file */
@@ -78,8 +78,7 @@ void plan_add_file(struct plan *p, uint64_t offset, const struct local_file *fil
 		   enum verdict verdict, enum keep keep);
 /* Returns the step with a doubt that has the highest verdict, or NULL. */
 const struct step *plan_find_doubt(const struct plan *p);
-/* All changes are undone or none, unless the user has asked for both --roll-back and --overwrite.
- */
+/* The tracker undoes all changes or none. Only --roll-back with --overwrite lets it undo a part. */
 bool plan_may_undo(const struct plan *p);
 /* Gives VERDICT_LEFT to all that it would undo. */
 void plan_leave(struct plan *p);

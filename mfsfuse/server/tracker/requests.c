@@ -95,7 +95,7 @@ static int serve_restore(struct watch *w, const struct request *peer,
 		r = rewind_files(&plan, m, &e);
 	if (r == 0)
 		r = account_refuse(&plan, &e);
-	if (r == -ECANCELED && is_preview)
+	if (r == -WITNESS_REFUSED && is_preview)
 		account_write(&plan, out);
 	if (r < 0) {
 		pack_raw(out, e.text, strlen(e.text) + 1);

@@ -215,8 +215,7 @@ static void forget_replaced(const struct plan *p)
 static int prepare_all(struct plan *p, uint64_t job, struct err *e)
 {
 	for (size_t n = 0; n < p->count; n++) {
-		/* The steps after those of the write log may copy a file that one of those renames.
-		 */
+		/* A later step may copy a file that a step of the write log renames. */
 		const size_t i = (p->of_log + n) % p->count;
 		const int r = prepare(p, &p->steps[i]);
 

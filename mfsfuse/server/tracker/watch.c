@@ -495,7 +495,7 @@ void watch_start(void)
 		r = thread_start(saver_thread, NULL, 0);
 	if (r == 0)
 		return;
-	log_warn("Cannot watch what saved jobs write, so a restore will cut nothing: %s",
+	log_warn("Cannot watch what saved jobs write, so a restore needs --overwrite: %s",
 		 strerror(-r));
 	queues.threads = NULL;
 }

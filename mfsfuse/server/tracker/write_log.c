@@ -178,8 +178,7 @@ static void add_passing_name(struct write_log *log, const struct object_key *dir
 		log->gap = log->epoch;
 }
 
-/* Linux reports no creation of a file from O_TMPFILE, and calls it "#INODE". */
-static bool is_nameless(const struct file_facts *f)
+bool write_log_is_nameless(const struct file_facts *f)
 {
 	return !f->created && f->name[0] == '#' && !f->name[1 + strspn(f->name + 1, "0123456789")];
 }
@@ -188,6 +187,8 @@ static enum log_news note_end(struct write_log *log, struct logged_file *f,
 			      const struct change_event *e, enum author author)
 {
 	const struct file_facts facts = f->facts;
+	/* A restored job gets its output anew, so it does not miss the former file. */
+	const bool was_output = write_log_length_at(f, log->epoch).use == WITNESS_STREAM;
 
 	/* The names in a directory need its path. */
 	if (f->path || (e->mask & FAN_ONDIR && author != AUTHOR_JOB && !facts.removed))
@@ -196,7 +197,7 @@ static enum log_news note_end(struct write_log *log, struct logged_file *f,
 	    HASH_COUNT(log->files) < NAMES_MAX)
 		return NEWS_NONE;
 	write_log_drop(log, f);
-	if (!facts.written || facts.removed || is_nameless(&facts))
+	if (!facts.written || facts.removed || write_log_is_nameless(&facts))
 		return NEWS_NONE;
 	if (author == AUTHOR_JOB && facts.created == log->epoch) {
 		log->just_gone[log->gone_count++ % WRITE_LOG_GONE_MAX] = facts.key;
@@ -206,7 +207,7 @@ static enum log_news note_end(struct write_log *log, struct logged_file *f,
 	if (!f)
 		return NEWS_PLAIN;
 	f->facts.written = MAX(f->facts.written, facts.written);
-	if (author == AUTHOR_OTHER && facts.created < log->epoch)
+	if (author == AUTHOR_OTHER && facts.created < log->epoch && !was_output)
 		f->facts.foreign = log->epoch;
 	return NEWS_PLAIN;
 }

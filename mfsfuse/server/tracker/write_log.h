@@ -119,6 +119,8 @@ void write_log_adopt(struct write_log *log, uint32_t epoch);
 struct log_mark write_log_mark_of(const struct write_log *log, const uint8_t *checkpoint);
 /* Forgets the checkpoints after @epoch, because the job takes another course. */
 void write_log_go_back(struct write_log *log, uint32_t epoch);
+/* Linux reports no creation of a file from O_TMPFILE, and calls it "#INODE". */
+bool write_log_is_nameless(const struct file_facts *f);
 /* Returns zeroes if the length is unknown. */
 struct length write_log_length_at(const struct logged_file *f, uint32_t epoch);
 

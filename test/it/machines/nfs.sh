@@ -74,11 +74,12 @@ nfs_job_moved() {
 		until [ -s log ]; do sleep 0.2; done
 		for node in vm2 vm1 vm2; do mosixctl migrate -q $job $node; done
 		mosixctl checkpoint -q $job saved; mosixctl kill -KILL $job; mosixctl wait $job >/dev/null 2>&1 || true
-		: >go; said=$(mosixctl wait $(mosix-run -d -n vm1 --restore saved 2>/dev/null) 2>&1)
+		: >go; mosix-run -n vm1 --restore saved 2>&1 | grep -o 'has not seen all.*--roll-back' | sed 's/.*/refused/'
+		said=$(mosixctl wait $(mosix-run -d -n vm1 --restore saved --overwrite 2>/dev/null) 2>&1)
 		echo "$said" | sed 's/.*home has not seen all that the job has written.*/warned/'
 		xargs <log; ls -A | xargs
 	SH
-	)" $'warned\na b\ngo log program saved'
+	)" $'refused\nwarned\na b\ngo log program saved'
 }
 
 nfs_histories() {
