@@ -351,6 +351,8 @@ while signal.sigwait(signals) == signal.SIGUSR1: os.unlink("draft")')
 	lab net n2 cut
 	lab sh n2 pkill -USR1 -u alice -x python3
 	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
+	# Until its disk has this mark, a rebooted home takes the old copy back, as in found_again.
+	wait_for 10 lab sh n1 test -L "/var/lib/mosix/lost-copies/2/${job#*.}"
 	lab sh n1 sync
 	"$@"
 	lab net n2 heal
