@@ -152,10 +152,7 @@ struct subscriptions {
 	void (*child_crowded)(struct job *j);
 	/* The job has got a signal, which home sends next unless j->network.holds_signals. */
 	void (*job_signalled)(struct job *j, uint32_t signal);
-	/*
-	 * Asks whether the end of a job with parts must wait. If so, its node keeps the report @m,
-	 * and the subscriber gives that to jobs_on_exited() again.
-	 */
+	/* Asks whether the end of a job with parts must wait; see job_retry_end(). */
 	bool (*delays_end)(struct job *j, const Mosix__GuestExited *m);
 	/* The end of @j is about to be recorded. Subscribers may change its status and
 	 * j->end.returns.

@@ -20,6 +20,7 @@
 #include "daemon/home/deputy/holds.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/life.h"
+#include "daemon/home/reports.h"
 
 #define TICK_SECONDS 0.1
 #define ANSWER_MS 500 /* for a link that is just being made */
@@ -31,6 +32,7 @@
 struct dying_job {
 	uint64_t job;
 	uint64_t held; /* whose deputy waits for it: the job itself, or its leader */
+	uint64_t root; /* whose end waits for it, or 0 */
 	int64_t since_ms;
 	bool is_fenced;
 	struct dying_job *prev, *next;
@@ -148,16 +150,17 @@ static void kill_parts(const struct job *j)
 }
 
 /* The last of a job and its parts ends the hold. */
-static void stop_watching(struct dying_job *x)
+static void stop_watching(struct mosixd *d, struct dying_job *x)
 {
 	const struct dying_job *other;
-	const uint64_t held = x->held;
+	const uint64_t held = x->held, root = x->root;
 
 	DL_DELETE(fences.jobs, x);
 	free(x);
 	DL_SEARCH_SCALAR(fences.jobs, other, held, held);
 	if (!other)
 		hold_end(held);
+	job_retry_end(jobs_find(d, root));
 }
 
 static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -173,7 +176,7 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 		if (!j || job_has_ended(j) ||
 		    (x->is_fenced && (may_release || age_ms >= RELEASE_MS))) {
-			stop_watching(x);
+			stop_watching(d, x);
 		} else if (!x->is_fenced &&
 			   (age_ms >= OVERDUE_MS || (age_ms >= ANSWER_MS && j->copy.node &&
 						     is_silent(nodes_find(d, j->copy.node))))) {
@@ -196,6 +199,7 @@ static bool watch(const struct job *held, uint64_t job)
 	if (!x)
 		return false;
 	*x = (struct dying_job){.job = job, .held = held->id, .since_ms = clock_ms()};
+	x->root = held->spec->parent;
 	if (!fences.jobs)
 		timer_start(d->loop, &fences.tick, on_tick, d, TICK_SECONDS, TICK_SECONDS);
 	DL_APPEND(fences.jobs, x);
@@ -214,6 +218,23 @@ void fences_watch(struct job *j)
 		if (part && watch(j, part->id))
 			hold_keep(j);
 	}
+}
+
+bool fences_delay_end(const struct job *root)
+{
+	if (!root->spec->spread)
+		return false;
+	for (struct job *j = jobs_first(root->d); j; j = j->hh.next)
+		if (j->spec->parent == root->id && j->deputy.pidfd >= 0 &&
+		    process_has_ended(&j->deputy))
+			job_note_dead_deputy(j);
+	for (const struct dying_job *x = fences.jobs; x; x = x->next) {
+		const struct job *j = x->root == root->id ? jobs_find(root->d, x->job) : NULL;
+
+		if (j && !job_has_ended(j))
+			return true;
+	}
+	return false;
 }
 
 void fences_on_link_up(struct node *n)

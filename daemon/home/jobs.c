@@ -91,6 +91,7 @@ static void job_free(struct job *j)
 	closer_take(j->start.bundle, j->spec ? j->spec->uid : 0);
 	free(j->start.first_input.data);
 	msg_free(j->spec);
+	msg_free(j->end.delayed);
 	decisions_done(j);
 	free(j->move.request);
 	free(j->move.problem);

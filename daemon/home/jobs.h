@@ -126,7 +126,7 @@ struct job_signals {
 struct job_twins {
 	bool exist; /* or have existed */
 	bool has_missed_list;
-	Mosix__GuestExited *end; /* the report that waits for them to go */
+	bool are_ending; /* the job's end waits for them to go */
 };
 
 /* daemon/moves/ keeps this state. */
@@ -171,6 +171,9 @@ struct job_end {
 	bool lost;            /* it has no exit status, as when its node died */
 	bool returns;         /* it goes back into the queue */
 	char reason[ERR_MAX]; /* why it was lost or did not start, or a warning */
+
+	Mosix__GuestExited *delayed; /* see job_retry_end() */
+	uint32_t delayed_from;
 };
 
 /* The state of the job's record (record.h), and the answers that wait for it. */

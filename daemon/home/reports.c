@@ -4,11 +4,15 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/cleanup.h"
+#include "common/log.h"
+#include "common/net/message.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/cluster/nodes.h"
+#include "daemon/home/fences.h"
 #include "daemon/home/job_search.h"
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
@@ -99,6 +103,32 @@ static void note_cpu_time(struct job *j, const Mosix__GuestExited *m)
 		PUBLISH(j->d, job_measured, j);
 }
 
+static bool delays_end(struct job *j, const Mosix__GuestExited *m)
+{
+	return (j->spec->queue && j->spec->queue->n_parts && ASK(j->d, delays_end, j, m)) ||
+	       fences_delay_end(j) || save_notice_delays_end(j, m) || twins_delay_end(j, m);
+}
+
+static void keep_report(struct job *j, const Mosix__GuestExited *m)
+{
+	msg_free(j->end.delayed);
+	j->end.delayed = msg_copy(&m->base);
+	j->end.delayed_from = j->copy.node;
+	if (!j->end.delayed) {
+		log_err("Out of memory");
+		abort(); /* the next daemon gets the report again */
+	}
+	msg_free(steal_ptr(j->end.delayed->load));
+}
+
+void job_retry_end(struct job *j)
+{
+	_cleanup_(msg_freep) Mosix__GuestExited *m = j ? steal_ptr(j->end.delayed) : NULL;
+
+	if (m)
+		(void)jobs_on_exited(j->d, j->end.delayed_from, m);
+}
+
 int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 {
 	struct job *j = jobs_find(d, m->job);
@@ -114,10 +144,10 @@ int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m)
 	if (j->move.arbiter) {
 		PUBLISH(j->d, moving_copy_gone, j, from, m->gen, m);
 	} else if (j->copy.gen == m->gen && j->copy.node == from) {
-		if (j->spec->queue && j->spec->queue->n_parts && ASK(d, delays_end, j, m))
+		if (!job_has_ended(j) && delays_end(j, m)) {
+			keep_report(j, m);
 			return 0;
-		if (save_notice_delays_end(j, m) || twins_delay_end(j, m))
-			return 0;
+		}
 		job_end(j, m, NULL);
 	}
 	job_acknowledge_end(j, from, m->gen);

@@ -12,4 +12,10 @@ int jobs_on_start_result(struct mosixd *d, uint32_t from, Mosix__GuestStartResul
 int jobs_on_exited(struct mosixd *d, uint32_t from, Mosix__GuestExited *m);
 int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m);
 
+/*
+ * A job's end waits for its parts, its children, its notices and its twins. Its node keeps the
+ * report meanwhile. Whoever has delayed the end calls this when the reason has gone.
+ */
+void job_retry_end(struct job *j);
+
 #endif

@@ -70,7 +70,7 @@ static void forget_twins(struct job *j)
 
 void twins_remove(struct job *j)
 {
-	msg_free(steal_ptr(j->twins.end));
+	j->twins.are_ending = false;
 	if (!j->twins.exist || j->d->stopping)
 		return;
 	send_empty_list(j->id, false);
@@ -79,12 +79,11 @@ void twins_remove(struct job *j)
 
 static void finish_end(struct job *j)
 {
-	_cleanup_(msg_freep) Mosix__GuestExited *m = steal_ptr(j->twins.end);
-
-	if (!m)
+	if (!j->twins.are_ending)
 		return;
+	j->twins.are_ending = false;
 	forget_twins(j);
-	(void)jobs_on_exited(j->d, j->copy.node, m);
+	job_retry_end(j);
 }
 
 static void finish_all_ends(struct ev_loop *loop, struct ev_timer *w, int revents)
@@ -97,12 +96,12 @@ bool twins_delay_end(struct job *j, const Mosix__GuestExited *m)
 {
 	if (!helper || !j->twins.exist || m->lost || m->parking)
 		return false;
-	if (!j->twins.end && (j->twins.end = msg_copy(&m->base))) {
+	if (!j->twins.are_ending)
 		send_empty_list(j->id, true);
-		if (!ev_is_active(&patience))
-			timer_restart(j->d->loop, &patience, PATIENCE_SECONDS, 0);
-	}
-	return j->twins.end;
+	if (!ev_is_active(&patience))
+		timer_restart(j->d->loop, &patience, PATIENCE_SECONDS, 0);
+	j->twins.are_ending = true;
+	return true;
 }
 
 /* ------------------------------------------------------------------ the helper */
@@ -196,7 +195,7 @@ int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m)
 	struct job *j = jobs_find(d, m->job);
 	int r;
 
-	if (!j || job_has_ended(j) || j->twins.end)
+	if (!j || job_has_ended(j) || j->twins.are_ending)
 		return 0;
 	if (j->copy.node != from || j->copy.gen != m->gen) {
 		j->twins.has_missed_list = true;

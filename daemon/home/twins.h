@@ -18,7 +18,7 @@ int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m);
 void twins_catch_up(struct job *j);
 /*
  * Returns true if the job still has twins. They end first, so that nobody who has waited for the
- * job finds one. jobs_on_exited() then gets @m again.
+ * job finds one.
  */
 bool twins_delay_end(struct job *j, const Mosix__GuestExited *m);
 /* Ends the job's twins without waiting. */

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <sys/param.h>
 #include <sys/wait.h>
-#include <utlist.h>
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -43,13 +42,6 @@ struct held_parts {
 	uint64_t jobs[NEED_NODES_MAX];
 	uint32_t nodes[NEED_NODES_MAX];
 };
-
-/* The report of a job that has exited, and waits for the end of its parts. */
-static struct delayed_end {
-	Mosix__GuestExited *report;
-	uint32_t node;
-	struct delayed_end *next;
-} *delayed_ends;
 
 static struct ev_timer check;
 
@@ -181,31 +173,15 @@ static bool awaits_parts(const struct job *j, const Mosix__GuestExited *m)
 	return false;
 }
 
-static void drop_delayed_end(struct delayed_end *x)
-{
-	LL_DELETE(delayed_ends, x);
-	msg_free(x->report);
-	free(x);
-}
-
 static void finish_delayed_ends(struct mosixd *d)
 {
-	for (struct delayed_end *x = delayed_ends, *next; x; x = next) {
-		const struct job *j = jobs_find(d, x->report->job);
-
-		next = x->next;
-		if (j && j->copy.gen == x->report->gen && awaits_parts(j, x->report))
+	for (struct job *j = jobs_first(d); j; j = j->hh.next) {
+		if (!j->end.delayed || !j->spec->queue || !j->spec->queue->is_ending ||
+		    awaits_parts(j, j->end.delayed))
 			continue;
 		FAIL_POINT("queue/parts-ended");
-		(void)jobs_on_exited(d, x->node, x->report);
-		drop_delayed_end(x);
+		job_retry_end(j);
 	}
-}
-
-void parts_free(void)
-{
-	while (delayed_ends)
-		drop_delayed_end(delayed_ends);
 }
 
 void parts_tick(struct mosixd *d)
@@ -270,21 +246,8 @@ static void record_leader(struct job *j)
 
 bool parts_delay_end(struct job *j, const Mosix__GuestExited *m)
 {
-	struct delayed_end *x;
-
 	if (!awaits_parts(j, m))
 		return false;
-	for (x = delayed_ends; x; x = x->next)
-		if (x->report->job == m->job && x->report->gen == m->gen)
-			return true;
-	x = calloc(1, sizeof(*x));
-	if (!x || !(x->report = msg_copy(&m->base))) {
-		log_err("Out of memory");
-		abort(); /* the next daemon gets the report again */
-	}
-	msg_free(steal_ptr(x->report->load));
-	x->node = j->copy.node;
-	LL_PREPEND(delayed_ends, x);
 	JOB_STEP(j, RUNS); /* home may have missed its start */
 	j->spec->queue->has_is_ending = j->spec->queue->is_ending = true;
 	record_leader(j);

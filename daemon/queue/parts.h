@@ -42,6 +42,5 @@ void parts_on_job_signalled(struct job *j, uint32_t signal);
 bool parts_delay_end(struct job *j, const Mosix__GuestExited *m);
 /* Applies the two rules, and ends the jobs that no longer wait for their parts. */
 void parts_tick(struct mosixd *d);
-void parts_free(void);
 
 #endif

@@ -42,7 +42,6 @@ int queue_new(struct mosixd *d, struct err *e)
 
 void queue_free(void)
 {
-	parts_free();
 	waiting_close();
 }
 

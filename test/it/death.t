@@ -104,6 +104,29 @@ whole_family() {
 }
 step "or when the mosix-run of its family is" whole_family
 
+# A deputy that is stopped cannot offer its threads to the next mosixd.
+unheld_child() {
+	local caller
+	play >"$test_tmp/out" <<-'PY' &
+		script = '"$@" & until [ -e ready ]; do sleep 0.02; done; kill -STOP $!; : >stopped; exec sleep 1000'
+		p = start("mosix-run", "--on", "n2", "--send", "flock", "sh", "-c", script, "sh", *locker)
+		until(lambda: os.path.exists("slow") and is_held(p))
+		p.kill()
+		print(p.wait(), lock_state())
+	PY
+	caller=$!
+	wait_for 30 here sh -c 'test -e stopped && mosixctl ps --tree -o state | grep -q stopped'
+	lab sh n1 systemctl restart mosixd
+	wait_for 30 here mosix-run -n n2 true
+	on_exit 'lab net n2 heal'
+	lab net n2 delay 50000
+	here touch slow
+	wait $caller
+	lab net n2 heal
+	assert_eq "$(cat "$test_tmp/out")" "-9 free"
+}
+step "even if nothing holds the child's deputy" unheld_child
+
 under_strace() {
 	assert_eq "$(play <<-'PY' | xargs
 		p = start("strace", "-Df", "-o", "/dev/null", "mosix-run", "-n", "n2", *locker)

@@ -182,6 +182,8 @@ void job_remove(struct job *j)
 		job_store_remove(j->d, j->id);
 	if (!j->spec->detach && !j->spec->automatic && !j->end.returns)
 		ended_jobs_keep_status(j);
+	if (j->end.delayed)
+		jobs_send_ack(j->d, j->end.delayed_from, j->id, j->end.delayed->gen);
 	if (j->record.withholds_ack)
 		jobs_send_ack(j->d, j->copy.node, j->id, j->copy.gen);
 	job_drop(j);

@@ -36,8 +36,6 @@ struct writer {
 	uint64_t job;
 	struct process process;
 	struct ev_io ended;
-	Mosix__GuestExited *end; /* the report that waits for it, or NULL */
-	uint32_t node;           /* which has sent that */
 	struct writer *prev, *next;
 };
 
@@ -102,9 +100,7 @@ static void on_written(struct ev_loop *loop, struct ev_io *io, int revents)
 	DL_DELETE(writers, w);
 	process_reap(&w->process);
 	process_close(&w->process);
-	if (w->end)
-		(void)jobs_on_exited(w->d, w->node, w->end);
-	msg_free(w->end);
+	job_retry_end(jobs_find(w->d, w->job));
 }
 
 static void append_to_output(const struct job *j, const char *lines)
@@ -134,14 +130,7 @@ bool save_notice_delays_end(const struct job *j, const Mosix__GuestExited *m)
 	struct writer *w;
 
 	DL_SEARCH_SCALAR(writers, w, job, j->id);
-	if (!w || m->lost || m->parking || j->life.is_killed)
-		return false;
-	msg_free(w->end);
-	w->end = msg_copy(&m->base);
-	w->node = j->copy.node;
-	if (w->end)
-		msg_free(steal_ptr(w->end->load));
-	return w->end != NULL;
+	return w && !m->lost && !m->parking && !j->life.is_killed;
 }
 
 /* Two reasons are the same if only their numbers differ, such as PIDs. */

@@ -33,7 +33,7 @@ void save_notice_hold(struct job *j, const char *text);
 void save_notice_restored(struct job *j);
 /*
  * Whoever learns of a job's end must find the notices in its output. So this returns true while one
- * is being written, and gives the report @m to jobs_on_exited() again afterwards.
+ * is being written.
  */
 bool save_notice_delays_end(const struct job *j, const Mosix__GuestExited *m);
 /* Returns the absolute path of a detached job's output, which the caller frees, or NULL. */
