@@ -228,14 +228,14 @@ executable('mosix-ckpt', 'worker/main.c',
 
 executable('mosix-store', 'checkpoint/load.c', 'checkpoint/main.c', 'checkpoint/save.c',
   'checkpoint/load_files.c', 'checkpoint/save_files.c',
-  'checkpoint/holder.c', 'checkpoint/holder_files.c',
+  'checkpoint/holder.c', 'checkpoint/holder_files.c', 'checkpoint/preview.c',
   dependencies: dep_ckpt_worker,
   install: true,
   install_dir: libexecdir,
 )
 
 executable('mosix-verify', 'verify/main.c', 'verify/named_files.c', 'verify/records.c',
-  'verify/locked_files.c', 'verify/preview.c',
+  'verify/locked_files.c', 'checkpoint/preview.c',
   c_args: ['-DMOSIX_LIBEXECDIR="' + libexecdir + '"'],
   dependencies: dep_ckpt_worker,
   install: true,

@@ -13,6 +13,7 @@
 
 #include "ckpt/checkpoint/contents.h"
 #include "ckpt/checkpoint/holder.h"
+#include "ckpt/checkpoint/preview.h"
 #include "ckpt/criu/image_directory.h"
 #include "ckpt/kept/outcome.h"
 #include "ckpt/kept/put_back.h"
@@ -37,6 +38,7 @@ struct image {
 struct loading {
 	struct image list_image;
 	struct store *store;
+	const Mosix__CheckpointHead *head;
 	struct kept_restore restore;
 	Kept__List *held; /* the answer of a parked job's holder, while it is being judged */
 	struct contents *contents;
@@ -244,6 +246,13 @@ static int send_new_names(struct loading *l, const struct series *series)
 
 /* ------------------------------------------------------------------ the restore */
 
+static bool is_sole_author(void *arg, const struct packer *files)
+{
+	const struct loading *l = arg;
+
+	return preview_is_sole_author(l->head, l->store->request->spec->job, files);
+}
+
 static int make_plan(void *arg)
 {
 	struct loading *l = arg;
@@ -312,6 +321,7 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 	_cleanup_(contents_freep) struct contents *contents = contents_new(series, file);
 	struct loading l = {
 		.store = s,
+		.head = file->head.fields,
 		.contents = contents,
 		.image_count = le_get64(done),
 		.image_bytes = le_get64(done + 8),
@@ -329,6 +339,7 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 		.keeps_output = s->request->spec->same_output,
 		.was_parked = s->request->parking != NULL,
 		.has_booted = s->request->parking && s->request->parking->home_has_booted,
+		.is_sole_author = is_sole_author,
 		.pulse = pulse,
 		.arg = &l,
 	};

@@ -16,8 +16,11 @@
 
 #include "ckpt/checkpoint/holder.h"
 #include "ckpt/checkpoint/parked_image.h"
+#include "ckpt/checkpoint/preview.h"
 #include "ckpt/checkpoint/store.h"
 #include "ckpt/transfer/transfer.h"
+#include "common/config/settings.h"
+#include "common/files/mount_point.h"
 #include "common/net/cluster_key.h"
 #include "common/net/message.h"
 #include "common/rights/confine.h"
@@ -91,6 +94,9 @@ static int run_order(struct store *s, const char *verb, const char *tree)
 		return err_set(&s->err, -EPROTO, STORE_PROGRAM " got an incomplete order");
 	s->tree_fd = open(tree, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	r = s->tree_fd < 0 ? -errno : 0;
+	if (r == 0 && !saves && !as_root)
+		r = preview_prepare(s->request->spec->uid,
+				    path_is_within(tree, CONF_MFS_HOME) ? tree : NULL);
 	if (r == 0)
 		r = drop_rights(s->request->spec, saves, as_root);
 	if (r == 0 && prctl(PR_SET_PDEATHSIG, SIGTERM) < 0)

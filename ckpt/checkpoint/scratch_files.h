@@ -13,7 +13,8 @@
  * directory's own. /mfs and some other file systems report no time of birth; there the last change
  * stands in, and a directory is as old as its oldest entry.
  *
- * This can be wrong, so a restore rolls back only what looks like the work of mktemp(1).
+ * This can be wrong. So a restore rolls such a file back only if the job alone has changed it, or
+ * with --roll-back if it looks like the work of mktemp(1).
  */
 #ifndef MOSIX_CKPT_CHECKPOINT_SCRATCH_FILES_H
 #define MOSIX_CKPT_CHECKPOINT_SCRATCH_FILES_H

@@ -20,6 +20,7 @@
 #include "common/files/system_trees.h"
 #include "common/pack.h"
 #include "common/rights/file_user.h"
+#include "common/witness/request.h"
 
 #define REPLACED "%.300s was replaced by another file after the checkpoint"
 #define CHANGED "%.300s has changed since the checkpoint"
@@ -372,8 +373,12 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 {
 	const bool is_written = S_ISREG(f->mode) && f->uses & (KEPT_WRITES | KEPT_OWN);
 	const bool is_replaced = f->state == KEPT_REPLACED;
-	bool can_roll_back = is_written && check_creation(restore, f, remark) == 0;
+	bool can_roll_back;
 
+	if (restore->is_sole_author && S_ISREG(f->mode) && f->uses & (KEPT_WRITES | KEPT_SCRATCH) &&
+	    S_ISREG(now->st_mode) && now->st_uid == f->uid && check_creation(restore, f, NULL) == 0)
+		return KEPT_ROLL_BACK;
+	can_roll_back = is_written && check_creation(restore, f, remark) == 0;
 	if (can_roll_back && (!S_ISREG(now->st_mode) || now->st_uid != f->uid)) {
 		err_set(remark, 0, "the name leads to a file of another kind or user");
 		can_roll_back = false;
@@ -492,7 +497,7 @@ static int plan_file(const struct kept_restore *restore, int root, Kept__File *f
 	return *remark.text && !f->remark ? -ENOMEM : kept_pulse(restore);
 }
 
-int kept_plan(const struct kept_restore *restore)
+static int plan_files(const struct kept_restore *restore)
 {
 	_cleanup_fd_ int node = open("/", O_PATH | O_CLOEXEC);
 	int r = node < 0 ? -errno : 0;
@@ -510,6 +515,55 @@ int kept_plan(const struct kept_restore *restore)
 			r = plan_file(restore, restore->tree, f);
 	}
 	return r;
+}
+
+/* True if the file that now has the name of @f comes back under the name that it had. */
+static bool is_saved_inode(const Kept__List *list, const Kept__File *f)
+{
+	for (size_t i = 0; f->state != KEPT_CHANGED && i < list->n_files; i++) {
+		const Kept__File *other = list->files[i];
+
+		if (other->inode == f->new_inode && other->device == f->device &&
+		    (other->action == KEPT_PUT_BACK || other->action == KEPT_ROLL_BACK))
+			return true;
+	}
+	return f->state == KEPT_CHANGED;
+}
+
+/* True if the plan rolls back only what the user has asked for, or the job alone has changed. */
+static bool is_plan_allowed(const struct kept_restore *restore)
+{
+	struct packer files = {0};
+	bool is_allowed;
+
+	for (size_t i = 0; i < restore->list->n_files; i++) {
+		const Kept__File *f = restore->list->files[i];
+
+		if (f->action != KEPT_ROLL_BACK || kept_is_own_semaphore(f) ||
+		    (restore->rolls_back && f->uses & (KEPT_WRITES | KEPT_OWN)))
+			continue;
+		witness_pack_file(&files, &(struct witness_file){WITNESS_TO_CHECK,
+								 is_saved_inode(restore->list, f),
+								 f->path});
+	}
+	is_allowed = !files.failed && (!files.len || restore->is_sole_author(restore->arg, &files));
+	free(files.data);
+	return is_allowed;
+}
+
+int kept_plan(const struct kept_restore *restore)
+{
+	struct kept_restore cautious = *restore;
+
+	if (restore->is_sole_author && !restore->original_runs && !restore->was_parked &&
+	    (restore->rolls_back || !restore->overwrites)) {
+		const int r = plan_files(restore);
+
+		if (r < 0 || is_plan_allowed(restore))
+			return r;
+	}
+	cautious.is_sole_author = NULL;
+	return plan_files(&cautious);
 }
 
 bool kept_plan_remakes(const Kept__List *list, const char *path)

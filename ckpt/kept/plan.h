@@ -7,6 +7,7 @@
 #define MOSIX_CKPT_KEPT_PLAN_H
 
 #include "ckpt/kept/list.h"
+#include "common/pack.h"
 
 /* An attribute of a written file that a restore has made: the inode number of the original. */
 #define KEPT_ORIGIN "user.mosix.origin"
@@ -47,6 +48,8 @@ struct kept_restore {
 	bool keeps_output; /* the job gets its KEPT_OUTPUT again */
 	bool was_parked;   /* nothing on disk changes, */
 	bool has_booted;   /* except that the volatile files come back after a reboot of home */
+	/* Asks the write tracker WITNESS_CHECK about these @files; may be NULL. */
+	bool (*is_sole_author)(void *arg, const struct packer *files);
 	/* Is called often during long work; may be NULL. A negative errno ends the work. */
 	int (*pulse)(void *arg);
 	void *arg;

@@ -140,7 +140,7 @@ static int write_regular(const struct put_back *p, const struct work *w, struct 
 	if (r < 0)
 		return r;
 	le_put(origin, f->inode, sizeof(origin));
-	if (f->uses & KEPT_WRITES)
+	if (f->uses & KEPT_WRITES || f->action == KEPT_ROLL_BACK)
 		(void)fsetxattr(w->fd, KEPT_ORIGIN, origin, sizeof(origin), 0);
 	return new_file_set_rights(f, w->fd, 0);
 }

@@ -13,6 +13,7 @@
 
 #include "ckpt/checkpoint/child_files.h"
 #include "ckpt/checkpoint/contents.h"
+#include "ckpt/checkpoint/preview.h"
 #include "ckpt/checkpoint/taken_names.h"
 #include "ckpt/criu/criu_image.h"
 #include "ckpt/criu/gone_mounts.h"
@@ -25,7 +26,6 @@
 #include "ckpt/kept/wording.h"
 #include "ckpt/verify/locked_files.h"
 #include "ckpt/verify/named_files.h"
-#include "ckpt/verify/preview.h"
 #include "ckpt/verify/records.h"
 #include "common/cleanup.h"
 #include "common/fail_point.h"
@@ -71,7 +71,7 @@ static int become_caller(void)
 	if (r >= 0 && fchownat(scratch, ".", user->uid, (gid_t)-1, 0) < 0)
 		r = -errno;
 	if (r >= 0 && !request->only_contents)
-		r = preview_prepare(user->uid);
+		r = preview_prepare(user->uid, NULL);
 	if (r < 0)
 		return r;
 	return confine_as_agent(user->uid, user->gid, user->groups, user->n_groups,
@@ -178,6 +178,11 @@ static void report_plan(const Kept__File *f)
 		verify_report_add(&report, "files", f->action == KEPT_REFUSE, "%s", f->remark);
 }
 
+static bool is_sole_author(void *head, const struct packer *files)
+{
+	return preview_is_sole_author(head, 0, files);
+}
+
 static int check_kept(const struct series *series, struct member *m, bool keeps_output)
 {
 	_cleanup_(contents_freep) struct contents *contents = contents_new(series, &m->file);
@@ -185,7 +190,9 @@ static int check_kept(const struct series *series, struct member *m, bool keeps_
 					     .tree = root,
 					     .rolls_back = request->roll_back,
 					     .original_runs = original_runs,
-					     .keeps_output = keeps_output};
+					     .keeps_output = keeps_output,
+					     .is_sole_author = is_sole_author,
+					     .arg = m->file.head.fields};
 	const Worker__FileNumbers *numbers = m->records.extra->numbers;
 	const int r = contents ? kept_plan(&restore) : -ENOMEM;
 	struct err e;

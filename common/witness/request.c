@@ -34,7 +34,7 @@ bool witness_next_file(struct unpacker *u, struct witness_file *ret)
 	ret->use = (enum witness_use)unpack_u8(u);
 	ret->offset = unpack_u64(u);
 	ret->path = witness_next_line(u);
-	return ret->path && ret->path[0] == '/' && ret->use <= WITNESS_COMES_BACK;
+	return ret->path && ret->path[0] == '/' && ret->use <= WITNESS_TO_CHECK;
 }
 
 void witness_pack_file(struct packer *p, const struct witness_file *f)

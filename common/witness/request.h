@@ -25,6 +25,7 @@
 enum witness_kind {
 	WITNESS_WATCH = 1, /* a checkpoint begins */
 	WITNESS_MARK,      /* the job is frozen for it */
+	WITNESS_CHECK,     /* fails unless the job alone has changed each of the further files */
 	WITNESS_REWIND,    /* the job is restored, and has not run yet */
 	WITNESS_PREVIEW,   /* tells what WITNESS_REWIND would do */
 	WITNESS_ARRIVE,    /* the job has moved home */
@@ -51,6 +52,7 @@ enum witness_use {
 	/* These come in WITNESS_LIST. */
 	WITNESS_MAY_WRITE,  /* that file differs from the offset on */
 	WITNESS_COMES_BACK, /* the restore puts it back or rolls it back */
+	WITNESS_TO_CHECK,   /* the offset is 1 if the checkpoint holds this inode, under any name */
 };
 
 /* A request and its reply. This layout travels between nodes. */

@@ -98,11 +98,15 @@ start_counter() { # FILE OPTION...
 	start "echo 1 >$1; exec 3<>$1" "echo \$((\$(cat $1) + 1)) >&3" "${@:2}"
 }
 
+# meddle FILE: changes no byte, but the job is then not the file's only writer
+meddle() { here dd status=none if="$1" of="$1" bs=1 count=1 conv=notrunc; }
+
 rolled_back() { # NODE
 	new_directory
 	start_counter count -n "$1"
 	save
 	run_out
+	meddle count
 	refused 'count has changed since the checkpoint.*--roll-back.*--overwrite' saved -n "$1"
 	restore saved --overwrite -n "$1"
 	said 'count has changed since the checkpoint'
@@ -117,7 +121,7 @@ rolled_back() { # NODE
 	refused 'count was replaced by another file.*move it away or use --roll-back' saved -n "$1"
 	has count newer
 }
-try "a file that was changed in place is refused, or rolled back" rolled_back n1
+try "a file that others have changed too is refused, or rolled back" rolled_back n1
 
 # A further write to a page that is dirty already changes none of the file's times.
 equal_times() {
@@ -205,6 +209,13 @@ database() { # JOURNAL-MODE NODE
 	start_database "$@"
 	save
 	run_out
+	for _ in 1 2; do
+		restore saved -n "$2"
+		run_out
+		assert_eq "$(sql 'select count(*) from t')" 100
+	done
+	here sh -c 'rm .db*'
+	meddle db
 	before=$(contents .)
 	refused '/db has changed since the checkpoint; --roll-back' saved
 	assert_eq "$(contents .)" "$before"
@@ -749,7 +760,9 @@ os.setxattr("file", "system.posix_acl_access", b"\2\0\0\0" + b"".join(struct.pac
 	assert_eq "$(here python3 -c "$acl")" "$before" ACL
 	fails here flock -n file true
 	run_out
-	refused 'file has changed since the checkpoint' saved
+	restore saved
+	said 'file is rolled back'
+	run_out
 }
 try "a file comes back with its ACL and lock, and a second restore knows it" locks_and_acl
 
@@ -818,6 +831,7 @@ recover() {
 	save
 	here touch go
 	wait_for 30 here test -e result
+	[ -z "${meddled:-}" ] || meddle "$meddled"
 	lose_guests n2
 	here touch end
 }
@@ -830,19 +844,20 @@ recovered() { # FILE OUTPUT ARGUMENT...
 	wait_for 30 output_matches "$2"
 }
 waits() { # FILE REASON OPTION RESULT ARGUMENT...
-	recover "${@:5}"
+	meddled=$1 recover "${@:5}"
 	wait_for 30 here sh -c "mosixctl explain $job | tr -s '\\n ' ' ' | grep '$1 $2.*mosixctl update'"
 	has "$1" 2
 	here mosixctl update "$3" "$job"
 	run_out
 	has "$1" "$4"
 }
-try "--recover puts back and rolls back too" recovered count 'count is rolled back.*puts back [^ ]*/scratch' "${counts[@]}" --roll-back
-try "without --roll-back it waits for that option" waits count 'has changed' --roll-back 2 "${counts[@]}"
-try "--roll-back sets aside the file by which the job has replaced an open one" \
-	recovered state 'state is rolled back.*in .state.replaced-1' 'echo 1 >state; exec 3<>state' "$replaces" --roll-back
-try "without that option it waits" waits state 'was replaced' --roll-back 2 'echo 1 >state; exec 3<>state' "$replaces"
-try "it waits if the job has replaced a closed one" waits state 'was replaced' --overwrite 3 'echo 1 >state' "$replaces"
+try "--recover puts back and rolls back too" recovered count 'count is rolled back.*puts back [^ ]*/scratch' "${counts[@]}"
+try "after another writer it waits for --roll-back" waits count 'has changed' --roll-back 2 "${counts[@]}"
+try "it sets aside the file by which the job has replaced an open one" \
+	recovered state 'state is rolled back.*in .state.replaced-1' 'echo 1 >state; exec 3<>state' "$replaces"
+try "or a closed one" recovered state 'state is rolled back' 'echo 1 >state' "$replaces"
+try "after another writer it waits" waits state 'was replaced' --roll-back 2 'echo 1 >state; exec 3<>state' "$replaces"
+try "also for a closed one" waits state 'was replaced' --overwrite 3 'echo 1 >state' "$replaces"
 
 replaced_database() {
 	local file

@@ -57,6 +57,73 @@ closed: old 1 2 3
 try "appended files and streams come out as from one run, also at a second restore" appended n1 n2
 ! campaign || try "so they do if the job was saved away" appended n2 n2
 
+second_try() {
+	assert_eq "$(script <<-'SH'
+		mosix-run -n n1 bash -c 'exec 3<>state; echo 1 | tee state; gate 1; echo 2; echo 2 >&3; gate 2' >>out 2>&1 &
+		go_beyond $!; end $!; pass 2
+		! mosix-run --restore saved >>out 2>&1
+		echo 1 >state
+		mosix-run --restore saved >>out 2>&1
+		grep -v ^mosix-run out
+	SH
+	)" $'1\n2'
+}
+try "the message of a refusal in the job's output does not stop the next try" second_try
+
+# The job keeps its state in a closed file, in two generations of another, and in two databases.
+own_state() { # FROM TO
+	assert_eq "$(script "$@" <<-'SH'
+		cat >job.py <<'PY'
+		import os, sqlite3, subprocess
+		bases = [sqlite3.connect(name, isolation_level=None) for name in ("journal.db", "wal.db")]
+		bases[1].execute("pragma journal_mode = wal")
+		for base in bases: base.execute("create table t(n)")
+		for name in "count", "state": open(name, "w").write("0")
+		for gate in "122":
+		    count = int(open("count").read()) + 1
+		    open("count", "w").write(str(count))
+		    open("new", "w").write(str(int(open("state").read()) + 1))
+		    os.rename("state", "previous"); os.rename("new", "state")
+		    for base in bases: base.execute("insert into t values(?)", [count])
+		    subprocess.run(["bash", "-c", "gate " + gate])
+		print(*(open(name).read() for name in ("count", "state", "previous")),
+		      *(base.execute("select sum(n) from t").fetchone()[0] for base in bases))
+		PY
+		mosix-run -n "$1" python3 job.py &
+		go_beyond $! 2>/dev/null; end $!; pass 2
+		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | grep -o 'count would be rolled back'
+		mosix-run -n "$2" --restore saved 2>said || cat said
+		show .{count,state,previous}.replaced-1
+	SH
+	)" "count would be rolled back
+3 3 2 6 6
+.count.replaced-1: 2
+.state.replaced-1: 2
+.previous.replaced-1: 1"
+}
+try "files that the job alone has rewritten or replaced are rolled back" own_state n1 n2
+! campaign || try "also if it was saved away" own_state n2 n1
+
+not_alone() { # COMMAND: before the restore
+	assert_eq "$(script "$1" <<-'SH'
+		mkdir .far; echo 0 >.far/input
+		sleep 0.1 # The file must be older than the job, or it counts as its scratch file.
+		mosix-run -n n1 bash -c 'echo 1 >count; gate 1; echo 2 >count; [ ! -e .take ] || mv .far/input count; gate 2' &
+		job=$!; await 1; save $job saved
+		[ "$1" != take ] || : >.take
+		pass 1; await 2; end $job; pass 2
+		[ "$1" = take ] || eval "$1"
+		refused --restore saved | grep -oE 'count (has changed|was replaced)|CHANGED' | cut -c 1-5
+		pass 3
+	SH
+	)" count
+}
+try "but not after another program has written one" not_alone 'echo 3 >count'
+try "or while it may" not_alone '(gate 3) >>count & await 3'
+try "even from another node" not_alone 'mosix-run -n n2 bash -c "gate 3 >>count" & await 3'
+try "or if the file has a further name" not_alone 'ln count other'
+try "or is an older one that the checkpoint lacks" not_alone take
+
 account() {
 	assert_eq "$(script <<-'SH'
 		echo 1 >in; echo 1 >tmp
@@ -95,12 +162,11 @@ temporary_and_empty() {
 		mosix-run -n n1 bash -c 't=$(mktemp); : >rows
 			for g in 1 2; do echo $(($(cat $t) + 1)) 1<>$t; gate $g; cat $t >>rows; done; rm $t' &
 		go_beyond $!; end $!; pass 2
-		refused --restore saved | grep -o 'has changed\|CHANGED'
-		mosix-run --restore saved --roll-back 2>/dev/null; show rows
+		mosix-run --restore saved 2>/dev/null; show rows
 	SH
-	)" $'has changed\nrows: 1 2'
+	)" 'rows: 1 2'
 }
-try "only --roll-back resets a private temporary file, and a file that was empty is cut" temporary_and_empty
+try "a temporary file is reset, and a file that was empty is cut" temporary_and_empty
 
 newer_after_older() {
 	assert_match "$(script <<-'SH'

@@ -32,8 +32,6 @@ static bool was_changed_unseen(struct event_looks *looks, const struct write_log
 	const int64_t seen_nsec = f && f->facts.seen_nsec ? f->facts.seen_nsec : log->epoch_nsec;
 	struct stat st;
 
-	if (f && f->facts.written == log->epoch && f->state == FILE_CHANGED)
-		return false;
 	return files_for(looks, key) && local_files_stat(looks->files, key, &st) && st.st_nlink &&
 	       S_ISREG(st.st_mode) && file_time_nsec(st.st_mtim) > seen_nsec;
 }

@@ -15,6 +15,7 @@
 #include "mfsfuse/server/tracker/lists.h"
 #include "mfsfuse/server/tracker/other_files.h"
 #include "mfsfuse/server/tracker/rewind.h"
+#include "mfsfuse/server/tracker/sole_author.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define DYING_MS 2000
@@ -97,6 +98,8 @@ static int serve_restore(struct watch *w, const struct request *peer,
 		r = account_refuse(&plan, &e);
 	if (r == -WITNESS_REFUSED && is_preview)
 		account_write(&plan, out);
+	if (r < 0 && acts)
+		watch_note_refusal(w, m->job, m->deputy);
 	if (r < 0) {
 		pack_raw(out, e.text, strlen(e.text) + 1);
 		return r;
@@ -111,6 +114,16 @@ static int serve_restore(struct watch *w, const struct request *peer,
 	}
 	account_write(&plan, out);
 	return 0;
+}
+
+static int serve_check(struct watch *w, const struct request *peer, const struct witness_request *m)
+{
+	_cleanup_(plan_done) struct plan plan = {.w = w, .peer = peer, .request = m};
+	const int r = lists_take(m, &plan.further);
+
+	if (r < 0)
+		return r;
+	return has_rival(w, m, DYING_MS) || !job_is_sole_author(&plan) ? -WITNESS_REFUSED : 0;
 }
 
 static int serve_kind(const struct request *peer, const struct witness_request *m,
@@ -133,6 +146,8 @@ static int serve_kind(const struct request *peer, const struct witness_request *
 		w = watch_begin(&name, m->uid, m->gid);
 	if (!w)
 		return -EOPNOTSUPP;
+	if (m->kind == WITNESS_CHECK)
+		return serve_check(w, peer, m);
 	return m->kind <= WITNESS_MARK ? serve_save(w, m) : serve_restore(w, peer, m, out);
 }
 

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/fail_point.h"
@@ -207,9 +208,15 @@ static void forget_replaced(const struct plan *p)
 {
 	WITH_LOG(log, p->w);
 
-	for (const struct step *s = p->steps; s < p->steps + p->count; s++)
+	for (const struct step *s = p->steps; s < p->steps + p->count; s++) {
+		struct logged_file *f = write_log_find(log, &s->facts.key);
+
+		/* A database keeps its inode, so the restore has written to it. */
 		if (s->verdict == VERDICT_BACK)
-			write_log_drop(log, write_log_find(log, &s->facts.key));
+			write_log_drop(log, f);
+		else if (f && p->epoch && s->path && plan_comes_back(p, s->path))
+			f->facts.foreign = MIN(f->facts.foreign, p->epoch - 1);
+	}
 }
 
 static int prepare_all(struct plan *p, uint64_t job, struct err *e)

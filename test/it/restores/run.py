@@ -26,7 +26,7 @@ gate 1
 {{ {after}
 }} 2>/dev/null
 gate 2"""
-refusals = []  # for each, whether somebody has meddled
+outcomes = []  # of each restore: whether it was refused, and whether somebody has meddled
 
 
 def wait_for(is_there, what):
@@ -165,8 +165,8 @@ class Play:
         right, lasting = self.files(), self.lines()
         self.begin()
         files, before, is_refused = self.break_and_resume()
+        outcomes.append((is_refused, bool(self.done)))
         if is_refused:
-            refusals.append(bool(self.done))
             return [] if self.files() == files else ["the refused restore has changed files"]
         # The unbroken run itself writes over some of the lines from before the checkpoint.
         needed = {line for line in before if line in lasting or not re.match(rb"old|job\d+ 0", line)}
@@ -216,8 +216,9 @@ def main():
             if failures == options.failures:
                 pool.shutdown(cancel_futures=True)
                 break
-    print(f"# {stories} stories, {failures} failures; {len(refusals)} refused, {refusals.count(False)} of them "
-          "without another writer")
+    alone, meddled = ([is_refused for is_refused, by_other in outcomes if by_other == each] for each in (False, True))
+    print(f"# {stories} stories, {failures} failures; refused: {sum(alone)} of {len(alone)} without another writer, "
+          f"{sum(meddled)} of {len(meddled)} with one")
     sys.exit(failures > 0)
 
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The request travels to the child with a file that holds the further names; see preview.h. */
-#include "ckpt/verify/preview.h"
+#include "ckpt/checkpoint/preview.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -17,6 +18,7 @@
 #define FURTHER_MAX (256u << 20)
 
 static int child = -1;
+static const char *home_tree;
 
 struct pipe_key {
 	dev_t dev;
@@ -33,13 +35,16 @@ static int is_that_pipe(void *key, const struct proc_file *file)
 static bool ask_tracker(struct witness_request *m, int file, uid_t caller)
 {
 	_cleanup_free_ char *names = NULL;
+	_cleanup_fd_ int tree =
+		home_tree ? open(home_tree, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 	struct packer further = {0};
 
-	if (m->kind != WITNESS_PREVIEW || (caller && m->uid != caller) ||
+	if ((m->kind != WITNESS_PREVIEW && m->kind != WITNESS_CHECK) ||
+	    (caller && m->uid != caller) || (home_tree && tree < 0) ||
 	    fd_read_all(file, FURTHER_MAX, &names, &further.len) < 0)
 		return false;
 	further.data = (uint8_t *)names;
-	return witness_ask(-1, m, &further) == 0;
+	return witness_ask(tree, m, &further) == 0;
 }
 
 /* The size tells the questions apart. One byte answers that about a pipe, or says "no tracker". */
@@ -63,13 +68,15 @@ static bool answer_question(int sk, uid_t caller)
 {
 	const uint64_t to_read_proc = CAP_BIT(CAP_SYS_PTRACE) | CAP_BIT(CAP_DAC_READ_SEARCH);
 
+	/* Whoever reads the parent's output must see its end. */
+	close(STDOUT_FILENO);
 	if (confine_capabilities(to_read_proc) == 0 && call_filter_install(CALLS_OF_AGENT) == 0)
 		while (answer_question(sk, caller))
 			;
 	_exit(EXIT_SUCCESS);
 }
 
-int preview_prepare(uid_t caller)
+int preview_prepare(uid_t caller, const char *tree)
 {
 	struct child_setup setup = {.name = "mosix-preview", .close_fds = true};
 	int sk[2];
@@ -77,6 +84,7 @@ int preview_prepare(uid_t caller)
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sk) < 0)
 		return -errno;
+	home_tree = tree;
 	setup.keep[0] = sk[1];
 	pid = child_fork(&setup, NULL);
 	if (pid == 0)
@@ -96,23 +104,45 @@ bool preview_is_pipe_open(dev_t dev, ino_t inode)
 	return is_open;
 }
 
+static bool is_followed(const Mosix__CheckpointHead *head)
+{
+	return head->spec->first_start_usec && !head->spec->parent &&
+	       head->id.len == CHECKPOINT_ID_SIZE;
+}
+
+/* Returns true if @m has the tracker's reply. */
+static bool ask_child(const Mosix__CheckpointHead *head, struct witness_request *m,
+		      const struct packer *further)
+{
+	_cleanup_fd_ int file =
+		further->failed ? -ENOMEM : memfd_from("further", further->data, further->len);
+
+	m->first_start_usec = head->spec->first_start_usec;
+	m->uid = head->spec->uid;
+	m->gid = head->spec->gid;
+	memcpy(m->checkpoint, head->id.data, sizeof(m->checkpoint));
+	return file >= 0 && unix_send_fd(child, m, sizeof(*m), file, 0) >= 0 &&
+	       recv(child, m, sizeof(*m), 0) == sizeof(*m);
+}
+
+bool preview_is_sole_author(const Mosix__CheckpointHead *head, uint64_t job,
+			    const struct packer *files)
+{
+	struct witness_request m = {.kind = WITNESS_CHECK, .job = job};
+
+	return is_followed(head) && ask_child(head, &m, files) && !m.error;
+}
+
 void preview_ask(const Mosix__CheckpointHead *head, struct witness_request *m,
 		 const struct packer *further, void (*say)(const char *text, bool is_obstacle))
 {
-	_cleanup_fd_ int file = -1;
 	struct unpacker lines;
 	const char *line;
 
 	m->kind = WITNESS_PREVIEW;
-	m->first_start_usec = head->spec->first_start_usec;
-	m->uid = head->spec->uid;
-	m->gid = head->spec->gid;
-	if (!m->first_start_usec || head->spec->parent || head->id.len != sizeof(m->checkpoint))
+	if (!is_followed(head))
 		return;
-	memcpy(m->checkpoint, head->id.data, sizeof(m->checkpoint));
-	file = further->failed ? -ENOMEM : memfd_from("further", further->data, further->len);
-	if (file < 0 || unix_send_fd(child, m, sizeof(*m), file, 0) < 0 ||
-	    recv(child, m, sizeof(*m), 0) != sizeof(*m) || (m->error && !m->len)) {
+	if (!ask_child(head, m, further) || (m->error && !m->len)) {
 		say(WITNESS_IS_SILENT, true);
 		return;
 	}
