@@ -24,6 +24,7 @@
 #include "daemon/base/service_manager.h"
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/node_info.h"
+#include "daemon/home/survivors.h"
 #include "daemon/lifecycle.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/reload_command.h"
@@ -155,6 +156,8 @@ static int run_daemon(struct mosixd *d)
 	ev_run(d->loop, 0);
 	notify_stopping();
 	log_info("mosixd is exiting; jobs and guests keep running");
+	if (d->admin.goes_down)
+		survivors_prepare(d);
 	restart = d->must_restart;
 	mosixd_free(d);
 	return restart ? EXIT_FAILURE : EXIT_SUCCESS;

@@ -58,7 +58,7 @@ _/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. An upgrade keeps that file, and r
 
 Home restores a detached job with *--checkpoint-every* if its node reboots or stays unreachable. If the job has finished there
 but home has not heard of it, its last part runs again. A job that has no checkpoint yet waits for its node, and is lost if
-that has rebooted. While home is down, nobody restores the job.
+that has rebooted. While home is down, nobody restores the job. With *--retry*, home also restores a job that has failed.
 
 A recovery may have to wait for a node, or for you if it cannot undo the job's changes to files; the job is then
 _stalled_. *mosixctl explain* says
@@ -77,9 +77,11 @@ A restored job repeats all that it did after the checkpoint. So the restore firs
 - It cuts off what the job has appended to a file, and keeps that part beside it as _.NAME.later-N_. This covers standard
   output and error if you give the restore the same files: *mosix-run --restore saved >>out 2>>err*.
 - It renames the job's newer files and directories to _.NAME.later-N_.
-- With *--roll-back*, it gives the job's open files and private temporary files their saved contents. Use that for a
-  database, and end its other users first.
-  Do not replace a database with a copy (DATABASES in *mosix-consistency*(7)).
+- It rolls back the saved files that the job has rewritten or replaced, such as a database or a status file. The newer
+  contents stay in _.NAME.replaced-N_.
+
+*--roll-back* does the last for open files and private temporary files even if another program has written them too. End a
+database's other users first, and do not replace it with a copy (DATABASES in *mosix-consistency*(7)).
 
 If a program or library has changed, or an input was replaced, the job uses a private copy of the saved file. So the job
 misses later security fixes.
@@ -88,10 +90,10 @@ misses later security fixes.
 
 If the restore finds any other change, it names the files, changes nothing and fails. Such changes are:
 
-- a file that the job has rewritten, removed, linked or renamed; it may have renamed a new file over an old one;
+- a file that the job has rewritten, removed or renamed, if the checkpoint does not hold it;
+- a new name that the job has given to a file by *rename*(2) or *link*(2);
 - a file of the job that another program has written too, or has open for writing. Files below the working directory that
-  changed before the first checkpoint count as the job's, and so may older ones that somebody has removed since.
-  A failed restore's message in the job's output counts too;
+  changed before the first checkpoint count as the job's, and so may older ones that somebody has removed since;
 - a closed file to which the job has appended, if home did not know its length. Home knows the visible files below the
   working directory, and those that the job has written between earlier checkpoints.
 
@@ -103,7 +105,7 @@ The restore also fails if home has not seen all that the job did since the check
 - after 64 later checkpoints, or the restore of an earlier one.
 
 *--overwrite* then goes on with the files as they are, so lines may appear twice. Together with *--roll-back*, the restore
-first undoes as much as it can. That suits a program that rewrites a status file and appends its results. Neither keeps a
+first undoes as much as it can. Neither keeps a
 copy of what the job writes over. Both options also hold for the job's later recoveries.
 
 If the job works elsewhere, home does not see its changes to closed files on NFS and the like. After a power cut, files may
@@ -113,7 +115,6 @@ lack data from before the checkpoint, unless the job had called *fsync*(2).
 
 A checkpoint also holds the files and directories that the job has made and closed in _/tmp_,
 _/var/tmp_, _/dev/shm_, *$TMPDIR* and its working directories, and a restore puts back those that are gone.
-*--roll-back* resets only those that are temporary and private, as *mktemp*(1) makes them.
 
 The checkpoint finds these files by their names in the job's memory. It may miss a name that the job computes anew,
 without a warning, so keep such files in a directory from *mktemp -d*. It may also save a file that the job only

@@ -167,7 +167,7 @@ and free memory.
 
 *--retry* _N_
 	If the job fails or is lost, start it again, up to _N_ times. It keeps its number and appends to its
-	output. A job that you have killed does not start again, and a lost one with a checkpoint goes on from that.
+	output. A job with a checkpoint goes on from that. One that you have killed does not start again.
 	Implies *--queue* and *--detach*.
 
 *--copy-script*[=_FILE_]
@@ -202,12 +202,12 @@ and free memory.
 	Let each checkpoint hold up to _SIZE_ of the job's files, programs and libraries (default 512M).
 
 *--roll-back*
-	For a restore or recovery: give the job's open files the contents that they had at the checkpoint. The
-	replaced contents remain in _.NAME.replaced-N_.
+	For a restore or recovery: give the job's open files the contents that they had at the checkpoint, even if
+	others have changed them. The replaced contents remain in _.NAME.replaced-N_.
 
 *--overwrite*
 	For a restore or recovery: go on even if some changes to the job's files cannot be undone. See
-	*mosix-checkpoints*(7).
+	*mosix-checkpoints*(7). It also lets a detached job succeed after a power cut at its home (SHUTDOWN in *mosixd*(8)).
 
 *--new-home*
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.

@@ -26,6 +26,7 @@
 #include "daemon/home/reconcile.h"
 #include "daemon/home/record.h"
 #include "daemon/home/start/start_order.h"
+#include "daemon/home/survivors.h"
 #include "policy/reconcile.h"
 
 /* Time for the nodes that have copies of our jobs to notice that we are back and dial us. */
@@ -144,6 +145,7 @@ void job_search_end(struct job *j)
 		msg_free(r->copies[i].hello);
 	free(r);
 	j->search = NULL;
+	j->reboot.loses_nothing = false;
 	j->d->jobs->search_count--;
 }
 
@@ -226,6 +228,13 @@ static void adopt_copy(struct job *j, uint32_t node, const Mosix__GuestHello *h)
 		JOB_STEP(j, FOUND);
 }
 
+/* A restore checks the files of a saved job. */
+static bool has_run_on(const Mosix__GuestHello *h)
+{
+	return h->state != MOSIX__GUEST_STATE__GUEST_STARTING &&
+	       !(h->exited && (h->exited->parking || h->exited->lost));
+}
+
 /*
  * Ends the search if the reports identify the job's true copy, and reconciles the reported copies.
  * Skips those on @from (0 = none), which the caller handles.
@@ -238,6 +247,8 @@ static void try_finish_search(struct job *j, uint32_t from)
 
 	if (i < 0)
 		return;
+	if (has_run_on(r.copies[i].hello))
+		survivor_found(j);
 	j->search->count = 0; /* @r owns the copies now */
 	job_search_end(j);
 	adopt_copy(j, r.copies[i].node, r.copies[i].hello);

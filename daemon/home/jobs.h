@@ -184,6 +184,12 @@ struct job_record {
 	bool withholds_ack;          /* the guest keeps its report until the end is recorded */
 };
 
+/* survivors.c keeps this state. */
+struct job_reboot {
+	bool loses_nothing; /* by the reboot that is under way */
+	bool may_have_lost; /* by an earlier one */
+};
+
 /* What its user has been told (warnings.h). */
 struct job_warned {
 	bool of_clock, of_tied_workers;
@@ -230,6 +236,7 @@ struct job {
 	struct job_kill kill;
 	struct job_twins twins;
 	struct job_queued queued;
+	struct job_reboot reboot;
 	struct job_warned warned;
 	UT_hash_handle hh;
 	struct job *next_dropped;

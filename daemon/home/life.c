@@ -228,6 +228,15 @@ void job_kill(struct job *j, const char *why)
 	JOB_STEP(j, KILL, .text = why);
 }
 
+void job_count_try(struct job *j)
+{
+	j->queued.ran_ms = 0;
+	j->spec->queue->has_tries = true;
+	j->spec->queue->tries++;
+	j->d->counters.retries++;
+	(void)job_write_record(j);
+}
+
 void job_refuse_late_changes(const struct job *j)
 {
 	const uint32_t node = j->search ? job_search_record(j)->node : j->copy.node;
@@ -248,6 +257,7 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 			       .report = m,
 			       .parking = &parking,
 			       .status = EXIT_FAILED << 8};
+	struct err why;
 
 	for (size_t i = 0; m && i < m->n_notices; i++) {
 		if (j->spec->queue && j->spec->queue->leader)
@@ -257,6 +267,8 @@ void job_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 	}
 	if (parking && parking->why)
 		ev.kind = LIFE_ON_SAVED;
+	else if (m && !m->lost && recovery_takes_retry(j, m->status, &why))
+		ev.text = why.text;
 	else if (m && !m->lost)
 		ev.kind = LIFE_ON_EXITED;
 	else if (m && m->never_ran)

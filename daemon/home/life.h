@@ -28,6 +28,8 @@ bool job_accepts(const struct job *j, enum life_event kind);
 
 /* Kills the job, for example because its deputy has died. @why goes to the log. */
 void job_kill(struct job *j, const char *why);
+/* Notes that a job of the queue begins its next try, although it does not start again. */
+void job_count_try(struct job *j);
 /* Shuts the job's copy out of home's files if its node has no link (common/mfs/lost_copies.h). */
 void job_refuse_late_changes(const struct job *j);
 /*

@@ -106,6 +106,8 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->has_node_journal = j->queued.node_journal != 0;
 	m->node_journal = j->queued.node_journal;
 	m->has_told_of_ties = m->told_of_ties = j->warned.of_tied_workers;
+	m->has_reboot_loses_nothing = m->reboot_loses_nothing = j->reboot.loses_nothing;
+	m->has_reboot_may_have_lost = m->reboot_may_have_lost = j->reboot.may_have_lost;
 	fill_move(m, j);
 	PUBLISH(j->d, describe_job, j, m);
 }
@@ -191,6 +193,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->end.returns = m->returns;
 	j->queued.node_journal = m->node_journal;
 	j->warned.of_tied_workers = m->told_of_ties;
+	j->reboot.may_have_lost = m->reboot_may_have_lost;
 	if (m->signals.len > JOB_SIGNALS_MAX || m->signals.len > m->signal_seq)
 		return;
 	j->signals.seq = m->signal_seq;

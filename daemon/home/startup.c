@@ -71,8 +71,10 @@ static void load_stored_record(void *arg, void *message)
 	/* The monotonic clock restarted at the reboot. */
 	m->has_born_usec = false;
 	j = job_load_record(d, m);
-	if (j)
-		JOB_STEP(j, REBOOTED);
+	if (!j)
+		return;
+	j->reboot.loses_nothing = m->reboot_loses_nothing;
+	JOB_STEP(j, REBOOTED);
 }
 
 static int compare_numbers(const struct job *a, const struct job *b)

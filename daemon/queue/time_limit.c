@@ -14,6 +14,7 @@
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/life.h"
 #include "daemon/home/record.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/signals.h"
@@ -37,17 +38,11 @@ static bool is_being_saved(struct job *j, uint64_t overtime_ms)
 
 void time_limit_on_parked(struct job *j)
 {
-	Mosix__QueueOptions *q = j->spec->queue;
-
 	if (!j->spec->time_limit || j->queued.ran_ms < j->spec->time_limit * UINT64_C(1000) ||
 	    j->queued.timed_out || !has_slices(j))
 		return;
-	j->queued.ran_ms = 0;
-	q->has_tries = true;
-	q->tries++;
-	q->submitted_ms = (uint64_t)clock_read_nsec(CLOCK_REALTIME) / 1000000;
-	j->d->counters.retries++;
-	(void)job_write_record(j);
+	j->spec->queue->submitted_ms = (uint64_t)clock_read_nsec(CLOCK_REALTIME) / 1000000;
+	job_count_try(j);
 }
 
 static void count_time(struct job *j, int64_t now)

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Checks that detached jobs survive a reboot and a power cut of their home, with their files and exit statuses.
+# After a power cut, a status of 0 needs --overwrite.
 # wide: detached jobs survive a reboot and a power cut of their home; their exit statuses are kept
 # campaign: each of four homes in turn, ten jobs each; a power cut at every step of a move
 # time limit: 900 s
@@ -92,7 +93,7 @@ power_cut() {
 	nap 12
 	boots "$1"
 	jobs_end_well "$1"
-	assert_status 0 on "$1" mosixctl wait "$mapped" || { on "$1" cat counts/mapped.out && false; }
+	assert_status 125 on "$1" mosixctl wait "$mapped" || { on "$1" cat counts/mapped.out && false; }
 	assert_eq "$(on "$1" head -c 8 counts/mapped)" "$(printf %08d "$(on "$1" cat counts/mapped.out)")"
 }
 
@@ -136,6 +137,8 @@ unsynced() {
 	boots n1
 	on n1 touch counts/after_power_cut
 	wait_for 20 on n1 grep -q "before reboot" counts/out
+	wait_for 20 on n1 sh -c "mosixctl explain $job | xargs -0 | grep -q 'was restarted'"
+	on n1 mosixctl update --overwrite "$job"
 	lab stop n1
 	boots n1
 	on n1 touch counts/after_reboot

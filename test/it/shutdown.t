@@ -67,6 +67,22 @@ own_jobs() {
 }
 try "the detached jobs of a home go on after its reboot, with their temporary files" own_jobs
 
+# A resident job cannot be parked, and runs on.
+survivors() {
+	local script='eval "$1"; : >"ready-$0"; until [ -e go ]; do sleep 0.1; done' plain temporary
+	new_directory
+	plain=$(lab sh -u bob n1 sh -c 'cd; rm -f go ready-*; mosix-run -d --resident -n n2 sh -c "$0" plain :' "$script")
+	temporary=$(here mosix-run -d --resident -n n2 sh -c "$script" temporary mktemp)
+	wait_for 20 here test -e ready-temporary
+	wait_for 20 lab sh n1 test -e /home/bob/ready-plain
+	lab stop n1
+	boot n1
+	here touch go
+	lab sh -u bob n1 sh -c 'cd; touch go; timeout 100 mosixctl wait "$0"; status=$?; rm go ready-*; exit $status' "$plain"
+	assert_match "$(assert_status 125 here timeout 100 mosixctl wait "$temporary" 2>&1 | xargs -0)" 'its home was restarted'
+}
+try "one that runs on elsewhere fails in the end, if it may have had such files" survivors
+
 too_large() {
 	begin
 	start small --keep-files 0 -n n1
@@ -158,6 +174,27 @@ slices() {
 	assert_eq "$(here grep -v '^mosix' out)" "$(seq "$(here grep -vc '^mosix' out)")"
 }
 try "with checkpoints and --retry, a job goes on in slices of its time limit" slices
+
+after_failure() {
+	local job
+	new_directory
+	job=$(here mosix-run -o out --checkpoint-every 1h --checkpoint-file saved --retry 2 sh -c 'echo begins; : >ready
+		until [ -e go ]; do sleep 0.1; done
+		echo goes on; [ -e mended ] || { until [ -e fail ]; do sleep 0.1; done; exit 3; }')
+	wait_for 20 here test -e ready
+	here mosixctl checkpoint -q "$job" saved
+	here touch go
+	wait_for 20 here grep -q 'goes on' out
+	here touch "$@" fail
+	here timeout 100 mosixctl wait -q "$job" 2>/dev/null || echo "status $?"
+	here grep -v '^mosix' out
+	here mosixctl explain "$job" | tr -s '\n ' ' ' | grep -o 'try . exited'
+}
+retries() {
+	assert_eq "$(after_failure mended | xargs)" 'begins goes on try 1 exited'
+	assert_eq "$(after_failure | xargs)" 'status 3 begins goes on try 1 exited try 2 exited'
+}
+try "a job that fails gets its retries from the checkpoint" retries
 
 last_slice() {
 	local job

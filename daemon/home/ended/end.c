@@ -26,6 +26,7 @@
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
+#include "daemon/home/survivors.h"
 
 static void log_end(const struct job *j)
 {
@@ -151,6 +152,10 @@ void job_note_end(struct job *j, const Mosix__GuestExited *m, const char *text)
 		text = m->text;
 	snprintf(j->end.reason, sizeof(j->end.reason), "%s", text ? text : "");
 	explain_sigill(j);
+	if (!j->end.status && !j->end.lost && survivor_doubt(j)) {
+		j->end.status = W_EXITCODE(EXIT_FAILED, 0);
+		add_warning(j, survivor_doubt(j));
+	}
 	if (job_pids_spend(j, m ? m->last_pid : 0) && !j->end.lost)
 		add_warning(j,
 			    "the job has outgrown its block of PIDs, so some of its processes have "

@@ -19,6 +19,7 @@
 #include "common/log.h"
 #include "common/mfs/lost_copies.h"
 #include "common/net/message.h"
+#include "common/system/wait_status.h"
 #include "daemon/base/mosixd.h"
 #include "daemon/base/storage/journal.h"
 #include "daemon/cluster/compatibility.h"
@@ -41,6 +42,7 @@
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start_order.h"
 #include "daemon/home/ways.h"
+#include "job/container/job_spec.h"
 
 #define RECOVERIES_MAX 3u /* per checkpoint: the job itself may be killing its nodes */
 #define REFUSED_SECONDS 10
@@ -163,6 +165,20 @@ void recovery_plan_for_child(struct job *j, const struct job_event *ev)
 static bool may_recover(const struct job *j)
 {
 	return j->spec->recover && !j->life.is_killed;
+}
+
+bool recovery_takes_retry(struct job *j, uint32_t status, struct err *why)
+{
+	if (!status || !may_recover(j) || !job_runs(j) || j->spec->parent || j->queued.timed_out ||
+	    !job_spec_has_retries(j->spec) || !recovery_has_checkpoint(j))
+		return false;
+	err_set(why, 0, "try %u %s; the next one goes on from the last checkpoint",
+		j->spec->queue->tries + 1, wait_status_text((int)status).s);
+	deputy_send_notice(j, why->text);
+	err_set(why, 0, "It %s", wait_status_text((int)status).s);
+	job_count_try(j);
+	j->checkpoints.recoveries = 0;
+	return true;
 }
 
 void recovery_resume(struct job *j)

@@ -17,6 +17,8 @@ void recovery_record(struct job *j, const struct node *n);
 void recovery_send(struct job *j);
 void recovery_give_up(struct job *j);
 
+/* Returns true if the job, which has ended with @status, gets another try from its checkpoint. */
+bool recovery_takes_retry(struct job *j, uint32_t status, struct err *why);
 /* Handles the loss of a child. Returns true if that has killed its root, for a recovery. */
 bool recovery_takes_family_back(const struct job *child, const char *why);
 /*
