@@ -20,7 +20,7 @@
 static inline uint64_t member_output_inode(const Mosix__JobSpec *spec)
 {
 	for (size_t i = 0; i < spec->n_descriptors; i++)
-		if (spec->descriptors[i]->number == STDOUT_FILENO && spec->descriptors[i]->has_path)
+		if (spec->descriptors[i]->number == STDOUT_FILENO)
 			return spec->descriptors[i]->inode;
 	return 0;
 }

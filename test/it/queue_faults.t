@@ -47,6 +47,8 @@ each_ran_once() {
 		    end = ends[job]
 		    if end["lost"]:
 		        assert end["node"] in dead and runs[line] <= 1, (end, runs[line])
+		    elif end["exit_status"] and 1 in dead:
+		        assert "its home was restarted" in str(end) and runs[line] == 1, (end, runs[line])
 		    else:
 		        assert end["exit_status"] == 0 and runs[line] == 1, (end, runs[line])
 		print("# lost:", sum(end["lost"] for end in ends.values()))

@@ -321,7 +321,7 @@ try "a job that ran at home waits for its user after a power cut there" recovere
 found_again() {
 	wait_for 30 no_link_down
 	new_directory
-	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
+	job=$(here mosix-run -d --on n2 --overwrite --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
 result = os.open("result", os.O_WRONLY | os.O_CREAT | os.O_SYNC); open("ready", "w").close()
 signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
