@@ -134,6 +134,22 @@ static void share_writes(const Kept__List *list, Kept__File *f)
 	}
 }
 
+/* The caller's shell makes such a file just before the start, so it can pass for a scratch file. */
+static bool is_callers_output(const Mosix__JobSpec *spec, const Kept__File *f)
+{
+	bool is_output = false;
+
+	if (f->uses & KEPT_HELD || !f->birth_ns ||
+	    f->birth_ns / 1000 > (int64_t)spec->first_start_usec)
+		return false;
+	for (size_t i = 0; i < spec->n_file_inodes; i++)
+		is_output |= file_inode(spec->file_inodes[i]) == f->inode;
+	for (size_t i = 0; i < spec->n_descriptors; i++)
+		is_output |= spec->descriptors[i]->flags & O_WRONLY &&
+			     file_inode(spec->descriptors[i]->inode) == f->inode;
+	return is_output;
+}
+
 int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool parks, struct err *e)
 {
 	size_t count = 0;
@@ -155,7 +171,7 @@ int kept_survey(Kept__List *list, int root, const Mosix__JobSpec *spec, bool par
 		if (is_in_any(spec->mfs_mounts, spec->n_mfs_mounts, f->path) ||
 		    (f->uses & KEPT_OF_NODE && !kept_is_program(f)))
 			f->uses |= KEPT_FOREIGN;
-		if (r == 0 && (is_wanted || kept_is_program(f)))
+		if (r == 0 && (is_wanted || kept_is_program(f)) && !is_callers_output(spec, f))
 			list->files[count++] = f;
 		else
 			msg_free(f);
