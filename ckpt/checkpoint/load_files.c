@@ -250,7 +250,7 @@ static bool is_sole_author(void *arg, const struct packer *files)
 {
 	const struct loading *l = arg;
 
-	return preview_is_sole_author(l->head, l->store->request->spec->job, files);
+	return preview_is_sole_author(l->head, l->store->request, files);
 }
 
 static int make_plan(void *arg)
@@ -346,6 +346,9 @@ int load_files(struct store *s, const struct series *series, struct checkpoint_f
 	list->has_stays_away = true;
 	list->stays_away = stays_away(s->request->spec, file->head.fields->spec);
 	begin_image(&l, &l.list_image, KEPT_LIST_IMAGE);
+	/* The tracker must look at the job's directories before the restore changes them. */
+	if (s->request->died_with_home)
+		(void)is_sole_author(&l, &(struct packer){0});
 	r = store_as_user(s, make_plan, &l);
 	if (r == 0 && s->request->parking && list->holder)
 		r = send_new_names(&l, series);

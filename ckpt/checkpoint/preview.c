@@ -125,10 +125,13 @@ static bool ask_child(const Mosix__CheckpointHead *head, struct witness_request 
 	       recv(child, m, sizeof(*m), 0) == sizeof(*m);
 }
 
-bool preview_is_sole_author(const Mosix__CheckpointHead *head, uint64_t job,
-			    const struct packer *files)
+bool preview_is_sole_author(const Mosix__CheckpointHead *head,
+			    const Mosix__CheckpointRequest *restore, const struct packer *files)
 {
-	struct witness_request m = {.kind = WITNESS_CHECK, .job = job};
+	struct witness_request m = {
+		.kind = WITNESS_CHECK,
+		.job = restore ? restore->spec->job : 0,
+		.flags = restore && restore->died_with_home ? WITNESS_DIED_WITH_HOME : 0};
 
 	return is_followed(head) && ask_child(head, &m, files) && !m.error;
 }

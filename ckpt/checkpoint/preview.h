@@ -13,9 +13,9 @@
  * negative errno.
  */
 int preview_prepare(uid_t caller, const char *tree);
-/* Asks WITNESS_CHECK about @files for the restore of @job, which is 0 if there is none. */
-bool preview_is_sole_author(const Mosix__CheckpointHead *head, uint64_t job,
-			    const struct packer *files);
+/* Asks WITNESS_CHECK about @files. @restore is NULL for a dry run. */
+bool preview_is_sole_author(const Mosix__CheckpointHead *head,
+			    const Mosix__CheckpointRequest *restore, const struct packer *files);
 bool preview_is_pipe_open(dev_t dev, ino_t inode);
 /*
  * Calls @say for each line of the tracker's answer. @m has the flags and files of the request, and

@@ -180,7 +180,7 @@ static void report_plan(const Kept__File *f)
 
 static bool is_sole_author(void *head, const struct packer *files)
 {
-	return preview_is_sole_author(head, 0, files);
+	return preview_is_sole_author(head, NULL, files);
 }
 
 static int check_kept(const struct series *series, struct member *m, bool keeps_output)

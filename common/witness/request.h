@@ -39,6 +39,7 @@ enum witness_flag {
 	WITNESS_ORIGINAL_RUNS = 4, /* as in CheckpointRequest */
 	WITNESS_OVERWRITE = 8,
 	WITNESS_LIST_BEGINS = 16,
+	WITNESS_DIED_WITH_HOME = 32, /* as in CheckpointRequest */
 };
 
 /* How a job holds a file. If it does so in several ways, the highest counts. */

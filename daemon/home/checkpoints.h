@@ -44,6 +44,7 @@ struct job_checkpoints {
 	uint32_t lost_on;        /* its node before the present recovery, or 0 */
 	uint32_t goes_back_to;   /* the only node that may restore it, or 0 */
 	bool lacked_memory;      /* the last try of this recovery failed for that */
+	bool died_with_home;     /* it has not run since home's reboot */
 	bool was_saved;          /* its series has a checkpoint */
 	bool awaits_user;        /* to mend the job's files, or to accept them */
 	bool has_told_of_wait;   /* of this recovery, for a node */

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -114,8 +115,11 @@ static void *era_thread(void *arg)
 int era_start(void)
 {
 	uint64_t number = read_number(BOOT_FILE);
+	struct stat st;
 	sigset_t set;
 
+	if (stat(DISK_FILE, &st) == 0)
+		server.former_nsec = (st.st_mtim.tv_sec * INT64_C(1000000000)) + st.st_mtim.tv_nsec;
 	if (!number)
 		number = read_number(DISK_FILE);
 	/*

@@ -784,24 +784,52 @@ unwatched() {
 }
 
 # has_saved_trail: true once the trail on home's disk has the job's last file
-has_saved_trail() { lab sh n1 sh -c "grep -r last-$$-$steps /var/lib/mosix/trails/*[0-9] && sync -f /var/lib/mosix"; }
 recovered() { # NODE
-	local job told=
-	[ "$1" != n1 ] || told='mosixctl: [^(]*had to wait for you .*mosixctl: job [0-9.]+: home has not seen all [^:]*'
+	local job
 	wait_for 60 no_link_down
 	job=$(script "$1" "last-$$-$steps" <<-'SH'
-		job=$(mosix-run -d -n "$1" -o out --recover --roll-back --checkpoint-every 1h --checkpoint-file saved \
+		job=$(mosix-run -d -n "$1" -o out --checkpoint-every 1h --checkpoint-file saved \
 			bash -ec 'echo 1 | tee log; gate 1; echo 2 | tee -a log; mkdir $0; gate 2; echo 3 | tee -a log' "$2")
 		go_beyond "$job"; echo "$job"
 	SH
 	)
-	wait_for 30 has_saved_trail
+	wait_for 30 has_write_log "$(directory)"
 	lab kill "$1"
 	lab start "$1"
-	[ "$1" != n1 ] || overwrite_unseen "$job"
 	wait_for 90 log_has n1 "Job $job is restored on"
 	assert_match "$(script "$job" <<<'pass 1; pass 2; mosixctl wait "$1"; sed -i /^mosix/d out; show out log .out.later-1')" \
-		"^$told"$'out: 1 2 3\nlog: 1 2 3\n.out.later-1: 2$'
+		$'^out: 1 2 3\nlog: 1 2 3\n.out.later-1: 2$'
+}
+
+# The job runs COMMAND after the tracker's last save, and home then loses power.
+unlogged() { # COMMAND
+	wait_for 60 no_link_down
+	job=$(script "$1" "last-$$-$steps" <<-'SH'
+		: >old; : >.hidden; sleep 0.1 # These must be older than the job.
+		job=$(mosix-run -d -n n1 -o /dev/null --checkpoint-every 1h --checkpoint-file saved bash -c '
+			echo 1 | tee log >count; gate 1; echo 2 >>log; echo $(($(<count) + 1)) >count; : >$1; gate 2
+			echo 3 >>log; echo $(($(<count) + 1)) >count; eval "$0"; gate 3' "$@")
+		go_beyond "$job"; echo "$job"
+	SH
+	)
+	wait_for 30 has_write_log "$(directory)"
+	lab sh n1 timeout 60 sh -c 'kill -STOP $(pgrep -x mosix-mfsd); gates=/run/lock/later-$0
+		: >$gates.go2; until [ -e $gates.at3 ]; do sleep 0.05; done' "$$-$steps"
+	lab kill n1
+	lab start n1
+}
+last_seconds() {
+	local job
+	unlogged :
+	wait_for 30 lab sh n1 test -S /run/mosix/witness.sock
+	script <<<': >after-the-boot'
+	assert_eq "$(script "$job" <<<'pass 1; pass 2; pass 3; mosixctl wait "$1" 2>/dev/null; show log count')" $'log: 1 2 3\ncount: 3'
+}
+hidden_change() { # COMMAND
+	local job
+	unlogged "$1"
+	wait_for 90 lab sh -u alice n1 sh -c "mosixctl ps -o state $job | grep stalled"
+	lab sh n1 mosixctl kill -KILL "$job"
 }
 
 last_moment() {
@@ -811,7 +839,7 @@ last_moment() {
 		go_beyond "$job"; echo "$job"
 	SH
 	)
-	wait_for 30 has_saved_trail
+	wait_for 30 has_write_log "$(directory)"
 	lab sh n1 sh -c "kill -STOP \$(pgrep -x mosix-mfsd); cd $(directory); echo other >>log
 		mosixctl kill -KILL $job; mosixctl wait $job; sync -f . /var/lib/mosix"
 	lab kill n1
@@ -841,5 +869,8 @@ if campaign; then
 	try "a full disk or a failed restore changes no file, and a crash loses nothing" failed_restore
 	try "a recovered job repeats no output after a power cut at its node" recovered n2
 	try "nor after a power cut at home" recovered n1
+	try "or after changes that the tracker had not saved" last_seconds
+	try "it waits if one of those was to a further file" hidden_change 'echo 3 >>old'
+	try "or removed one" hidden_change 'rm .hidden'
 	try "a foreign line from just before home went down stays" last_moment
 fi

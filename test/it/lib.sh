@@ -358,6 +358,11 @@ log_count() { lab sh -x "$1" journalctl -q -b -o cat -u mosixd | grep -cE "$2" |
 # and the pipeline with it.
 log_has() { [ "$(log_count "$1" "$2")" -gt "${3:-0}" ]; }
 
+# has_write_log DIRECTORY: n1 has saved a write log since the last change of a name there
+has_write_log() {
+	lab sh n1 sh -c 'find /var/lib/mosix/trails -type f -name "*[0-9]" -printf "%T@\n" |
+		awk -v changed="$(stat -c %.3Z "$0")" "\$1 > changed + 0.04" | grep . && sync -f /var/lib/mosix' "$1"
+}
 # overwrite_unseen JOB: alice's job waits for her, because n1 has missed its writes; she lets it go on
 overwrite_unseen() {
 	wait_for 90 lab sh -u alice n1 sh -c "mosixctl explain $1 | tr -s '\\n ' ' ' | grep -e '--overwrite goes on.*mosixctl update'"

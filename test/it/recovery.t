@@ -314,8 +314,15 @@ server_crashes() {
 	here mosixctl wait "$job"
 }
 try "a job is recovered although home's file server crashes meanwhile" server_crashes
-power_cut_and_consent() { power_cut_at_home && overwrite_unseen "$job"; }
-try "a job that ran at home waits for its user after a power cut there" recovered power_cut_and_consent true n1
+cut_between_checkpoints() {
+	here mosixctl update --checkpoint-every 1h "$job"
+	here mosixctl checkpoint "$job" saved
+	wait_for 30 has_write_log "$job_base/work/$name"
+	power_cut_at_home
+	wait_for 60 is_recovered
+	wait_for 60 here mosixctl update --checkpoint-every 1 "$job"
+}
+try "a job that ran at home is recovered after a power cut there" recovered cut_between_checkpoints true n1
 
 # The job may run only on n2, so its recovery waits, and home finds the old copy first.
 found_again() {

@@ -584,7 +584,7 @@ wake_daemon() {
 	lab sh n2 systemctl kill --kill-whom=main -s CONT mosixd
 	assert_eq "$states" 1 "the freezers of the old children"
 }
-power_cut_at_home() { lab kill n1 && lab start n1 && overwrite_unseen "$job"; }
+power_cut_at_home() { wait_for 30 has_write_log "$dir" && lab kill n1 && lab start n1; }
 try "a family is recovered when a child's node hangs; the old child stops first" recovered hang_daemon wake_daemon
 try "a family is recovered when a child's node loses power" recovered "lab kill n2" "lab start n2"
-try "a family waits for its user after a power cut at home" recovered power_cut_at_home true
+try "a family is recovered after a power cut at home" recovered power_cut_at_home true

@@ -329,6 +329,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 	} else {
 		j->end.reason[0] = '\0';
 		j->checkpoints.lost_on = j->checkpoints.goes_back_to = 0;
+		j->checkpoints.died_with_home = false;
 		j->checkpoints.has_told_of_wait = j->keeps_registers = false;
 		(void)job_note_changed_registers(j);
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});
@@ -501,6 +502,7 @@ void recovery_record(struct job *j, const struct node *n)
 	int r = 0;
 
 	j->checkpoints.lost_on = find_lost_node(j);
+	j->checkpoints.died_with_home |= j->search != NULL;
 	if (j->search)
 		job_refuse_late_changes(j);
 	job_search_end(j);

@@ -528,6 +528,7 @@ static int send_load(const struct job *j, const Mosix__GuestStart *m,
 	uint64_t sockets[BOUND_NAMES_MAX];
 
 	order.has_original_runs = order.original_runs = checkpoint_find_twin(j->d, j->spec) != NULL;
+	order.has_died_with_home = order.died_with_home = j->checkpoints.died_with_home;
 	order.home_sockets = sockets;
 	if (j->copy.node != j->d->config.self)
 		order.n_home_sockets = bound_names_list(j->spec->uid, sockets);

@@ -266,7 +266,8 @@ void later_writes_pack(struct packer *p)
 void later_writes_note_restore(const Mosix__CheckpointRequest *order)
 {
 	later.question = (struct question){
-		.flags = order->original_runs ? WITNESS_ORIGINAL_RUNS : 0,
+		.flags = (order->original_runs ? WITNESS_ORIGINAL_RUNS : 0) |
+			 (order->died_with_home ? WITNESS_DIED_WITH_HOME : 0),
 		.deputy = (pid_t)order->deputy_pid,
 	};
 	held_warnings.is_on = true;

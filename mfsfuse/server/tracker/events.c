@@ -36,8 +36,8 @@ static bool was_changed_unseen(struct event_looks *looks, const struct write_log
 	       S_ISREG(st.st_mode) && file_time_nsec(st.st_mtim) > seen_nsec;
 }
 
-/* A directory that the job has just made is found by its name. */
-static void place_directory(struct event_looks *looks, struct write_log *log,
+/* A directory that the job has just made is found by its name. Returns true if it adds a place. */
+static bool place_directory(struct event_looks *looks, struct write_log *log,
 			    const struct change_object *dir)
 {
 	struct logged_file *d = write_log_find(log, &dir->key);
@@ -45,11 +45,12 @@ static void place_directory(struct event_looks *looks, struct write_log *log,
 
 	if (!dir->name || (d && (d->path || d->facts.created == log->epoch)) ||
 	    !find_directory(looks, &dir->key, path))
-		return;
+		return false;
 	write_log_place(log, &dir->key, path, false);
 	d = write_log_find(log, &dir->key);
 	if (d)
 		d->placed_ms = log->placed_ms = clock_ms();
+	return true;
 }
 
 static bool find_name(struct event_looks *looks, const struct change_object *o, char ret[PATH_MAX])
@@ -115,10 +116,13 @@ enum log_news events_note(struct event_looks *looks, struct write_log *log,
 	    was_changed_unseen(looks, log, &e->self.key))
 		change.mask = FAN_MODIFY;
 	news = write_log_note(log, &change, author, clock_read_nsec(CLOCK_REALTIME));
-	if (news && author == AUTHOR_JOB) {
-		place_directory(looks, log, &e->dir);
-		place_directory(looks, log, &e->new_dir);
-	}
+	/* Both kinds of news are for power_cut.h. */
+	if (news && author == AUTHOR_JOB && place_directory(looks, log, &e->dir))
+		news = NEWS_URGENT;
+	if (news && author == AUTHOR_JOB && place_directory(looks, log, &e->new_dir))
+		news = NEWS_URGENT;
+	if (!news && (write_log_find(log, &e->dir.key) || write_log_find(log, &e->new_dir.key)))
+		news = NEWS_PLAIN;
 	if (!looks->has_missed)
 		return news;
 	looks->has_missed = false;

@@ -146,6 +146,8 @@ static int serve_kind(const struct request *peer, const struct witness_request *
 		w = watch_begin(&name, m->uid, m->gid);
 	if (!w)
 		return -EOPNOTSUPP;
+	if (m->flags & WITNESS_DIED_WITH_HOME)
+		watch_close_gap(w);
 	if (m->kind == WITNESS_CHECK)
 		return serve_check(w, peer, m);
 	return m->kind <= WITNESS_MARK ? serve_save(w, m) : serve_restore(w, peer, m, out);

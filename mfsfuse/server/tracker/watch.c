@@ -20,12 +20,14 @@
 #include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/tracker/authors.h"
 #include "mfsfuse/server/tracker/events.h"
+#include "mfsfuse/server/tracker/power_cut.h"
 #include "mfsfuse/server/tracker/short_threads.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define WATCHES_MAX 1024u
 #define BATCH_USEC 20000 /* meanwhile the kernel merges a writer's events */
 #define SAVE_MS 2000
+#define FRESH_MS 50   /* by its time, such a change could be newer than the saved log */
 #define BUSY_MS 60000 /* a request may hang in a file system, and others must not pile up */
 #define PRUNE_MS 60000
 /* A write log is saved well within this time after a change, unless the node goes down first. */
@@ -35,12 +37,14 @@ struct watch {
 	struct log_name name;
 	struct write_log log;
 	enum log_news news;
-	int64_t saved_ms;
+	int64_t news_ms, saved_ms;
 	uint64_t refused_job; /* the last restore that has failed, and its deputy */
 	pid_t refused_deputy;
 	pid_t user; /* the thread that serves a request, or 0; it owns the next two */
 	struct local_files *files;
 	bool has_rebooted;
+	bool may_close_gap; /* that a power cut has left, in place of @former_gap */
+	uint32_t former_gap;
 	struct watch *prev, *next;
 };
 
@@ -59,6 +63,8 @@ static bool has_work;
 
 static void add_news(struct watch *w, enum log_news news)
 {
+	if (news)
+		w->news_ms = clock_ms();
 	if (news <= w->news)
 		return;
 	w->news = news;
@@ -246,6 +252,7 @@ static void load_log(struct watch *w)
 	stored.epoch = MAX(stored.epoch, WRITE_LOG_FIRST_EPOCH);
 	stored.epoch_nsec = clock_read_nsec(CLOCK_REALTIME_COARSE);
 	if (stored.job && !stored.has_ended) {
+		w->former_gap = stored.gap;
 		stored.gap = stored.epoch;
 		w->has_rebooted = !witness_is_following(stored.job);
 	}
@@ -253,6 +260,10 @@ static void load_log(struct watch *w)
 		stored.deputy = 0;
 	if (stored.job)
 		log_store_list(stored.job, &w->name);
+	/* The job may have run unseen under a later process than the one that has saved the log. */
+	w->may_close_gap = w->has_rebooted && server.former_nsec &&
+			   stored.saved_nsec > server.former_nsec &&
+			   power_cut_has_hidden_nothing(w->files, &stored, start_nsec);
 	/* Writes in /mfs wait for the lock, so a first pass gets the inodes from the disk. */
 	note_missed_changes(w, &stored);
 	WITH_LOG(log, w);
@@ -331,6 +342,18 @@ bool watch_find_place(struct watch *w, const struct object_key *dir, char ret[PA
 	return f && f->path && snprintf(ret, PATH_MAX, "%s", f->path) < PATH_MAX;
 }
 
+void watch_close_gap(struct watch *w)
+{
+	WITH_LOG(log, w);
+
+	if (!w->may_close_gap)
+		return;
+	w->may_close_gap = false;
+	log->gap = w->former_gap;
+	for (struct logged_file *f = log->files; f; f = f->hh.next)
+		f->facts.unseen = 0;
+}
+
 bool watch_has_rebooted(const struct watch *w)
 {
 	return w->has_rebooted;
@@ -362,7 +385,7 @@ void watch_follow(struct watch *w, uint64_t job, pid_t deputy)
 	log_store_list(job, &w->name);
 	log->job = job;
 	log->deputy = deputy;
-	w->has_rebooted = false;
+	w->has_rebooted = w->may_close_gap = false;
 	watch_unlockp(&log);
 	change_queue_free(queue);
 }
@@ -394,8 +417,8 @@ static void save_log(struct watch *w, bool has_ended)
 
 	w->log.saved_nsec = clock_read_nsec(CLOCK_REALTIME);
 	read_events();
-	w->news = NEWS_NONE;
 	w->saved_ms = clock_ms();
+	w->news = !has_ended && w->saved_ms < w->news_ms + FRESH_MS ? NEWS_PLAIN : NEWS_NONE;
 	w->log.has_ended = has_ended;
 	if (has_ended)
 		w->log.deputy = 0;

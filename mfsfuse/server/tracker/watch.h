@@ -36,6 +36,8 @@ bool watch_find_place(struct watch *w, const struct object_key *dir, char ret[PA
 bool watch_is_alive(uint64_t job);
 /* True if the node has gone down while the write log's job ran. */
 bool watch_has_rebooted(const struct watch *w);
+/* The job has not run since then. So the log is whole, unless the power cut has hidden a change. */
+void watch_close_gap(struct watch *w);
 /* From now on the writes of this job and its deputy count. Needs root. */
 void watch_follow(struct watch *w, uint64_t job, pid_t deputy);
 /* So do those of a failed restore's deputy, which may explain that in the job's output file. */

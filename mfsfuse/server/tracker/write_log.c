@@ -243,7 +243,7 @@ static enum log_news note_removal(struct write_log *log, struct logged_file *f,
 	f = add_name(log, &e->dir.key, e->dir.name);
 	if (f)
 		f->facts.removed = f->facts.written = log->epoch;
-	return NEWS_PLAIN;
+	return NEWS_URGENT;
 }
 
 static enum log_news note_change(struct write_log *log, struct logged_file *f,
