@@ -58,7 +58,9 @@ _/usr/libexec/mosix/mosix-init.BUILD-ID.SIZE_. An upgrade keeps that file, and r
 
 Home restores a detached job with *--checkpoint-every* if its node reboots or stays unreachable. If the job has finished there
 but home has not heard of it, its last part runs again. A job that has no checkpoint yet waits for its node, and is lost if
-that has rebooted. While home is down, nobody restores the job. With *--retry*, home also restores a job that has failed.
+that has rebooted. While home is down, nobody restores the job.
+
+With *--retry*, home also restores a job that has failed. If it cannot, the job ends with the status of that failure.
 
 A recovery may have to wait for a node, or for you if it cannot undo the job's changes to files; the job is then
 _stalled_. *mosixctl explain* says
@@ -90,7 +92,8 @@ misses later security fixes.
 
 If the restore finds any other change, it names the files, changes nothing and fails. Such changes are:
 
-- a file that the job has rewritten, removed or renamed, if the checkpoint does not hold it;
+- a file that the job has removed or renamed, if the checkpoint does not hold it;
+- a file that it has rewritten, unless the checkpoint holds it and home knew its length (see below);
 - a new name that the job has given to a file by *rename*(2) or *link*(2);
 - a file of the job that another program has written too, or has open for writing. Files below the working directory that
   changed before the first checkpoint count as the job's, and so may older ones that somebody has removed since;

@@ -207,7 +207,7 @@ and free memory.
 
 *--overwrite*
 	For a restore or recovery: go on even if some changes to the job's files cannot be undone. See
-	*mosix-checkpoints*(7). It also lets a detached job succeed after a power cut at its home (SHUTDOWN in *mosixd*(8)).
+	*mosix-checkpoints*(7).
 
 *--new-home*
 	With *--restore*: the home of the saved job is gone for good, and this node takes its place.

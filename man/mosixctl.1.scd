@@ -164,6 +164,7 @@ whose home is this node. They also filter the list of *ps*.
 
 *freeze*, *continue* [*-j*] _JOB_...
 	Stop all processes of the jobs, or resume them. A waiting job that is frozen does not start.
+	After a reboot of a job's home, *continue* also confirms that its files are whole (SHUTDOWN in *mosixd*(8)).
 
 *park* [*-j*] _JOB_...
 	Save the jobs to disk and free their memory, until *continue* or *migrate* resumes them.
@@ -173,7 +174,7 @@ whose home is this node. They also filter the list of *ps*.
 
 *update* [*-j*] _OPTION_... _JOB_...
 	Change *--time-limit*, *--memory* or *--checkpoint-every* of *mosix-run*(1) for waiting or running jobs, or add
-	*--roll-back* or *--overwrite*. The time limit may be *none*. *--at-once* _N_ sets the *%*_N_ of an
+	*--roll-back* or *--overwrite* for their recovery. The time limit may be *none*. *--at-once* _N_ sets the *%*_N_ of an
 	array, and 0 lifts it.
 
 	Once a job of the queue has started, only root can give it more time or memory. If a running job had no time limit,

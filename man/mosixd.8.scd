@@ -60,8 +60,8 @@ The node's other jobs end with their *mosix-run*.
 
 After a power cut at home, the detached jobs on other nodes go on. But they may have lost their temporary files and their last
 writes (*mosix-consistency*(7)), so they end with status 125 instead of 0. So does a job that could not be parked at a
-shutdown, if its user had new files in _/tmp_, _/dev/shm_ or _/run/lock_. If the job's files are whole, use
-*mosixctl update --overwrite* before it ends.
+shutdown, if its user had a directory or a new file in _/tmp_, _/dev/shm_ or _/run/lock_. If the job's files are whole, use
+*mosixctl continue* before it ends.
 
 # CHANGING THE KEY
 

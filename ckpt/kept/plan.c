@@ -112,7 +112,8 @@ int kept_compare(const struct kept_restore *restore, const Kept__File *f, int fo
 		return equal;
 	if (equal && (uint64_t)st->st_size == f->size)
 		return KEPT_SAME;
-	if (equal && (original || f->size))
+	/* Only a roll-back undoes the job's rename of a longer file to this name. */
+	if (equal && (original || (f->size && (f->uses & KEPT_HELD || !restore->is_sole_author))))
 		return (int)state_of_longer(f);
 	return original ? KEPT_CHANGED : KEPT_REPLACED;
 }

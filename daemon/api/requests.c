@@ -39,6 +39,7 @@
 #include "daemon/home/jobs.h"
 #include "daemon/home/saved/parking.h"
 #include "daemon/home/signals.h"
+#include "daemon/home/survivors.h"
 #include "daemon/home/user_settings.h"
 #include "daemon/home/ways.h"
 #include "daemon/mfs/mfs.h"
@@ -150,6 +151,8 @@ static void do_freeze(struct job *j, const struct requester *who, bool on)
 	int r = job_freeze(j, on, &e);
 
 	j->checkpoints.awaits_user &= on;
+	if (!on)
+		survivor_accept(j);
 	reply_result(j->d, who, r, &e);
 }
 

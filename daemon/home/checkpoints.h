@@ -43,6 +43,7 @@ struct job_checkpoints {
 	bool is_seen_running;    /* since its restore, mosixd's start and a former home's return */
 	uint32_t lost_on;        /* its node before the present recovery, or 0 */
 	uint32_t goes_back_to;   /* the only node that may restore it, or 0 */
+	uint32_t failed_status;  /* of the try that this recovery follows, or 0 */
 	bool lacked_memory;      /* the last try of this recovery failed for that */
 	bool died_with_home;     /* it has not run since home's reboot */
 	bool was_saved;          /* its series has a checkpoint */

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "common/cleanup.h"
@@ -15,7 +16,7 @@
 static const char DOUBT[] = "its home was restarted while the job ran, so it may have lost its "
 			    "temporary files, or what it wrote last before a power cut";
 
-/* True if the job's user has changed an entry of @path since the job's start. */
+/* True if the job's user has a directory in @path, or has changed a file there since the start. */
 static bool may_have_files_in(const struct job *j, const char *path)
 {
 	constexpr int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC;
@@ -26,8 +27,10 @@ static bool may_have_files_in(const struct job *j, const char *path)
 	if (!dir)
 		return errno != ENOENT;
 	while ((e = readdir(dir)))
-		if (statx(dirfd(dir), e->d_name, flags, STATX_UID | STATX_CTIME, &st) == 0 &&
-		    st.stx_uid == j->spec->uid && st.stx_ctime.tv_sec + 1 >= (int64_t)j->start_time)
+		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
+		    statx(dirfd(dir), e->d_name, flags, STATX_BASIC_STATS, &st) == 0 &&
+		    st.stx_uid == j->spec->uid &&
+		    (S_ISDIR(st.stx_mode) || st.stx_ctime.tv_sec + 1 >= (int64_t)j->start_time))
 			return true;
 	return false;
 }
@@ -53,15 +56,23 @@ void survivor_found(struct job *j)
 	if (!survivor_doubt(j))
 		return;
 	err_set(&e, 0,
-		"%s. Check its files; it will fail unless you use \"mosixctl update --overwrite "
+		"%s. Check its files; it will fail unless you use \"mosixctl continue "
 		"%s\"",
 		DOUBT, jobid_str(j->id).s);
 	deputy_send_notice(j, e.text);
+}
+
+void survivor_accept(struct job *j)
+{
+	if (!j->reboot.may_have_lost)
+		return;
+	j->reboot.may_have_lost = false;
+	(void)job_write_record(j);
 }
 
 const char *survivor_doubt(const struct job *j)
 {
 	const bool is_part = j->spec->queue && j->spec->queue->leader;
 
-	return j->reboot.may_have_lost && !j->spec->overwrite && !is_part ? DOUBT : nullptr;
+	return j->reboot.may_have_lost && !is_part ? DOUBT : nullptr;
 }

@@ -26,6 +26,7 @@
 #include "daemon/home/start/queued_start.h"
 #include "daemon/home/start/spec.h"
 #include "daemon/home/start/start.h"
+#include "daemon/home/survivors.h"
 #include "daemon/queue/cpu_choice.h"
 #include "daemon/queue/dependencies.h"
 #include "daemon/queue/deputies.h"
@@ -674,11 +675,11 @@ static bool is_requeued_for_loss(const struct waiting_job *w, const struct job *
 	       q->tries < LOSSES_MAX;
 }
 
-/* A new start would replace the checkpoint that the job has got at its time limit. */
+/* A new start would replace the checkpoint of a job that has timed out, or has run to its end. */
 static bool needs_retry(const struct job *j)
 {
 	return (j->end.status || j->end.lost) && job_spec_has_retries(j->spec) &&
-	       !(j->queued.timed_out && j->spec->checkpoint_every);
+	       !((j->queued.timed_out || survivor_doubt(j)) && j->spec->checkpoint_every);
 }
 
 void turns_on_job_ending(struct job *j)

@@ -44,7 +44,7 @@ static int check_spec(const Mosix__JobSpec *s, const Mosix__Request *m, struct e
 		return err_set(e, -EINVAL, "job %s is no array", job.s);
 	if (m->has_checkpoint_every && !(s->checkpoint_every && m->checkpoint_every))
 		return err_set(e, -EINVAL, "job %s was started without --checkpoint-every", job.s);
-	if ((m->roll_back && !s->recover) || (m->overwrite && !s->detach))
+	if ((m->roll_back || m->overwrite) && !s->recover)
 		return err_set(e, -EINVAL, "job %s has no checkpoints to be recovered from", job.s);
 	if (m->has_memory && s->spread)
 		return err_set(e, -EINVAL, "job %s has --spread, so its memory is fixed", job.s);

@@ -7,6 +7,7 @@
 # shellcheck disable=SC2016
 # shellcheck source=test/it/lib.sh
 . "${0%/*}/lib.sh"
+. "$test_dir/disks.sh"
 lab_need 2
 unbalanced
 needs_fail_points
@@ -124,6 +125,23 @@ try "even from another node" not_alone 'mosix-run -n n2 bash -c "gate 3 >>count"
 try "or if the file has a further name" not_alone 'ln count other'
 try "or is an older one that the checkpoint lacks" not_alone take
 
+successor() { # COMMAND RESULT: the job builds each version of its file on the last
+	assert_eq "$(script "$1" <<-'SH'
+		mosix-run -n n1 bash -c 'echo 1 >rows; exec 3>>log; gate 1; { cat rows; echo 2; } >new; mv new rows; echo 2 >&3; gate 2' &
+		job=$!; await 1; save $job saved
+		eval "$1"
+		pass 1; await 2; end $job; pass 2
+		(gate 3) >>log & await 3
+		refused --restore saved | grep CHANGED || true
+		pass 3; wait
+		for _ in 1 2; do mosix-run --restore saved 2>/dev/null || echo refused; done; show rows
+	SH
+	)" "$2"
+}
+try "a file with a longer successor is rolled back, also after a refusal and a second time" successor : 'rows: 1 2'
+try "but not if another program had written to it" successor 'echo other >>rows' $'refused\nrefused\nrows: 1 other 2'
+try "or had replaced it" successor 'sed -i s/1/other/ rows' $'refused\nrefused\nrows: other 2'
+
 account() {
 	assert_eq "$(script <<-'SH'
 		echo 1 >in; echo 1 >tmp
@@ -162,11 +180,12 @@ temporary_and_empty() {
 		mosix-run -n n1 bash -c 't=$(mktemp); : >rows
 			for g in 1 2; do echo $(($(cat $t) + 1)) 1<>$t; gate $g; cat $t >>rows; done; rm $t' &
 		go_beyond $!; end $!; pass 2
-		mosix-run --restore saved 2>/dev/null; show rows
+		refused --restore saved | grep -o 'has changed\|CHANGED'
+		mosix-run --restore saved --roll-back 2>/dev/null; show rows
 	SH
-	)" 'rows: 1 2'
+	)" $'has changed\nrows: 1 2'
 }
-try "a temporary file is reset, and a file that was empty is cut" temporary_and_empty
+try "only --roll-back resets a temporary file that nobody has watched, and a file that was empty is cut" temporary_and_empty
 
 newer_after_older() {
 	assert_match "$(script <<-'SH'
@@ -832,6 +851,32 @@ hidden_change() { # COMMAND
 	lab sh n1 mosixctl kill -KILL "$job"
 }
 
+# A file that was not on disk yet comes back empty, with its old times.
+lost_data() {
+	local job disk image=$test_tmp/image
+	disk=$(directory)/disk
+	wait_for 60 no_link_down
+	on_exit "lab sh n1 umount -l $disk"
+	script <<<'mkdir disk'
+	mkfs.ext4 -q -O ^has_journal -E root_owner=1001:1001 "$image" 16M
+	mount_image "$image" "$disk"
+	job=$(script <<-'SH'
+		job=$(cd disk; mosix-run -d -n n1 -o /dev/null --checkpoint-every 1h --checkpoint-file ../saved \
+			bash -c 'gate 1; seq 1000 >part$((6 * 7)); gate 2')
+		go_beyond "$job"; save "$job" saved; echo "$job"
+	SH
+	)
+	wait_for 30 has_write_log "$(directory)"
+	lab sh n1 sync -f "$disk"
+	lab kill n1
+	lab start n1
+	cp "$image" "$image.after"
+	debugfs -w -R 'set_inode_field part42 size 0' "$image.after"
+	mount_image "$image.after" "$disk"
+	wait_for 90 lab sh -u alice n1 sh -c "mosixctl ps -o state $job | grep stalled"
+	lab sh n1 mosixctl kill -KILL "$job"
+}
+
 last_moment() {
 	local job
 	job=$(script "last-$$-$steps" <<-'SH'
@@ -872,5 +917,6 @@ if campaign; then
 	try "or after changes that the tracker had not saved" last_seconds
 	try "it waits if one of those was to a further file" hidden_change 'echo 3 >>old'
 	try "or removed one" hidden_change 'rm .hidden'
+	try "or if the disk has lost data from before the checkpoint" lost_data
 	try "a foreign line from just before home went down stays" last_moment
 fi

@@ -87,6 +87,8 @@ reboot() {
 	lab kill n1
 	boots n1
 	goes_on
+	wait_for 60 here sh -c "mosixctl ps -o state $gate | grep running"
+	here mosixctl continue "$gate"
 }
 
 # survive FAULTS [DEAD-NODE...]

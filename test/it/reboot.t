@@ -1,6 +1,6 @@
 #!/bin/bash
 # Checks that detached jobs survive a reboot and a power cut of their home, with their files and exit statuses.
-# After a power cut, a status of 0 needs --overwrite.
+# After a power cut, a status of 0 needs mosixctl continue.
 # wide: detached jobs survive a reboot and a power cut of their home; their exit statuses are kept
 # campaign: each of four homes in turn, ten jobs each; a power cut at every step of a move
 # time limit: 900 s
@@ -138,7 +138,7 @@ unsynced() {
 	on n1 touch counts/after_power_cut
 	wait_for 20 on n1 grep -q "before reboot" counts/out
 	wait_for 20 on n1 sh -c "mosixctl explain $job | xargs -0 | grep -q 'was restarted'"
-	on n1 mosixctl update --overwrite "$job"
+	on n1 mosixctl continue "$job"
 	lab stop n1
 	boots n1
 	on n1 touch counts/after_reboot

@@ -328,7 +328,7 @@ try "a job that ran at home is recovered after a power cut there" recovered cut_
 found_again() {
 	wait_for 30 no_link_down
 	new_directory
-	job=$(here mosix-run -d --on n2 --overwrite --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
+	job=$(here mosix-run -d --on n2 --recover --checkpoint-every 1h --checkpoint-file saved python3 -c 'import os, signal
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
 result = os.open("result", os.O_WRONLY | os.O_CREAT | os.O_SYNC); open("ready", "w").close()
 signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
@@ -341,7 +341,7 @@ signal.sigwait([signal.SIGUSR1]); os.write(result, b"done")')
 	lab start n1
 	wait_for 60 log_has n1 "Job $job goes back to its last checkpoint"
 	lab net n2 heal
-	here mosixctl wait "$job"
+	assert_status 125 here mosixctl wait "$job"
 	assert_eq "$(here cat result)" "done"
 }
 try "a copy that a rebooted home finds late can still write" found_again

@@ -71,6 +71,7 @@ try "the detached jobs of a home go on after its reboot, with their temporary fi
 survivors() {
 	local script='eval "$1"; : >"ready-$0"; until [ -e go ]; do sleep 0.1; done' plain temporary
 	new_directory
+	lab sh n1 find /tmp /dev/shm /run/lock -mindepth 1 -maxdepth 1 -user bob -exec rm -rf {} +
 	plain=$(lab sh -u bob n1 sh -c 'cd; rm -f go ready-*; mosix-run -d --resident -n n2 sh -c "$0" plain :' "$script")
 	temporary=$(here mosix-run -d --resident -n n2 sh -c "$script" temporary mktemp)
 	wait_for 20 here test -e ready-temporary
@@ -175,7 +176,7 @@ slices() {
 }
 try "with checkpoints and --retry, a job goes on in slices of its time limit" slices
 
-after_failure() {
+after_failure() { # COMMAND: before the first failure
 	local job
 	new_directory
 	job=$(here mosix-run -o out --checkpoint-every 1h --checkpoint-file saved --retry 2 sh -c 'echo begins; : >ready
@@ -185,16 +186,18 @@ after_failure() {
 	here mosixctl checkpoint -q "$job" saved
 	here touch go
 	wait_for 20 here grep -q 'goes on' out
-	here touch "$@" fail
+	here sh -c "$1; : >fail"
 	here timeout 100 mosixctl wait -q "$job" 2>/dev/null || echo "status $?"
 	here grep -v '^mosix' out
 	here mosixctl explain "$job" | tr -s '\n ' ' ' | grep -o 'try . exited'
 }
 retries() {
-	assert_eq "$(after_failure mended | xargs)" 'begins goes on try 1 exited'
-	assert_eq "$(after_failure | xargs)" 'status 3 begins goes on try 1 exited try 2 exited'
+	assert_eq "$(after_failure ': >mended' | xargs)" 'begins goes on try 1 exited'
+	assert_eq "$(after_failure : | xargs)" 'status 3 begins goes on try 1 exited try 2 exited'
+	assert_eq "$(after_failure 'echo other >>out' | xargs)" 'status 3 begins goes on other try 1 exited'
+	assert_eq "$(after_failure 'rm saved*' | xargs)" 'status 3 begins goes on try 1 exited'
 }
-try "a job that fails gets its retries from the checkpoint" retries
+try "a job that fails gets its retries from the checkpoint, or else keeps its status" retries
 
 last_slice() {
 	local job

@@ -178,6 +178,7 @@ bool recovery_takes_retry(struct job *j, uint32_t status, struct err *why)
 	err_set(why, 0, "It %s", wait_status_text((int)status).s);
 	job_count_try(j);
 	j->checkpoints.recoveries = 0;
+	j->checkpoints.failed_status = status;
 	return true;
 }
 
@@ -197,10 +198,31 @@ void recovery_resume(struct job *j)
 	job_end(j, NULL, text);
 }
 
+/* A job that has failed by itself neither waits nor is lost, and its checkpoint must stay. */
+static bool give_up_retry(struct job *j, const char *why)
+{
+	Mosix__GuestExited m = MOSIX__GUEST_EXITED__INIT;
+	struct err e;
+
+	if (!j->checkpoints.failed_status)
+		return false;
+	err_set(&e, 0, "it cannot go on from its checkpoint: %s",
+		why ? why : "no reason was given");
+	m.status = j->checkpoints.failed_status;
+	m.text = e.text;
+	job_send_kill(j);
+	j->spec->recover = false;
+	j->spec->queue->retries = j->spec->queue->tries;
+	job_end(j, &m, NULL);
+	return true;
+}
+
 static void recovery_failed(struct job *j, const char *why)
 {
 	struct err e;
 
+	if (give_up_retry(j, why))
+		return;
 	err_set(&e, 0, "%.200s. Its recovery failed: %s", j->end.reason,
 		why ? why : "no reason was given");
 	job_send_kill(j);
@@ -268,7 +290,7 @@ void recovery_await_user(struct job *j, const char *why)
 {
 	struct err e;
 
-	if (!job_awaits_recovery(j))
+	if (!job_awaits_recovery(j) || give_up_retry(j, why))
 		return;
 	err_set(&e, 0, "its recovery had to wait for you (see mosixctl explain %s): %s",
 		jobid_str(j->id).s, why);
@@ -330,6 +352,7 @@ void recovery_started(struct job *j, const Mosix__GuestStartResult *m)
 		j->end.reason[0] = '\0';
 		j->checkpoints.lost_on = j->checkpoints.goes_back_to = 0;
 		j->checkpoints.died_with_home = false;
+		j->checkpoints.failed_status = 0;
 		j->checkpoints.has_told_of_wait = j->keeps_registers = false;
 		(void)job_note_changed_registers(j);
 		ways_add(j, (struct way_move){.cause = WAY_RECOVER, .to = j->copy.node});

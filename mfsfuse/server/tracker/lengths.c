@@ -120,7 +120,7 @@ static size_t list_changed(struct watch *w, struct file_facts **ret)
 	return count;
 }
 
-/* Returns true if the job is likely to append to the file. */
+/* Returns true if the job writes the file, and the checkpoint may not hold it. */
 static bool note_length(struct watch *w, const struct local_file *file, uint64_t sum,
 			uint64_t whole)
 {
@@ -136,7 +136,7 @@ static bool note_length(struct watch *w, const struct local_file *file, uint64_t
 	if (!f->facts.seen_nsec)
 		f->facts.seen_nsec = clock_read_nsec(CLOCK_REALTIME);
 	return f->now.use == WITNESS_APPENDS || f->now.use == WITNESS_STREAM ||
-	       (f->now.use == WITNESS_CLOSED && f->facts.written > f->facts.created);
+	       (f->now.use == WITNESS_CLOSED && f->facts.written);
 }
 
 /* Opens the file where it is now, and notes that place if its directory has none. */
@@ -296,8 +296,24 @@ void lengths_mark(struct watch *w, const struct witness_request *m)
 	write_log_mark(log, m->checkpoint);
 }
 
-void lengths_adopt(struct watch *w, const struct witness_request *m, uint32_t epoch)
+static void add_returned_file(struct watch *w, const char *path)
 {
+	LOCAL_FILE(file);
+
+	if (local_files_open(watch_files(w), path, &file) < 0 || !S_ISREG(file.st.st_mode))
+		return;
+	WITH_LOG(log, w);
+	struct logged_file *f = write_log_add(log, &file.key, &file.dir_key, file.name);
+
+	if (f)
+		f->has_returned = true;
+}
+
+void lengths_adopt(struct watch *w, const struct witness_request *m, uint32_t epoch,
+		   const struct path_set *returned)
+{
+	for (size_t i = 0; i < returned->count; i++)
+		add_returned_file(w, returned->paths[i]);
 	add_open_files(w, m);
 	measure_changed(w, m);
 	WITH_LOG(log, w);

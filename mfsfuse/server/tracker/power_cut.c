@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/fd.h"
 #include "common/files/file_birth.h"
@@ -40,16 +41,27 @@ static bool is_accounted_for(const struct search *s, const struct local_file *di
 	       strcmp(f->facts.name, name) == 0;
 }
 
-static bool has_lost_file(const struct search *s, const struct local_file *dir)
+/* The disk may lack what the job had written before its last checkpoint. */
+static bool has_old_contents(const struct search *s, const struct logged_file *f,
+			     const struct stat *st)
 {
-	struct stat st;
+	const struct length *l = f->length_count ? &f->lengths[f->length_count - 1] : nullptr;
+	_cleanup_fd_ int fd = -1;
+	struct sample sample;
+	char dir[PATH_MAX];
+	LOCAL_FILE(file);
 
-	for (const struct logged_file *f = s->log->files; f; f = f->hh.next)
-		if (f->facts.key.fsid && !f->facts.removed && !write_log_is_nameless(&f->facts) &&
-		    local_file_is(dir, &f->facts.dir) &&
-		    fstatat(dir->fd, f->facts.name, &st, AT_SYMLINK_NOFOLLOW) < 0)
-			return true;
-	return false;
+	/* A restore judges the others. */
+	if (!l || l->use || !f->facts.written || is_newer(s, st) ||
+	    MAX(f->facts.written, f->facts.foreign) >= l->last)
+		return true;
+	if ((uint64_t)st->st_size != l->bytes ||
+	    local_files_locate(s->files, &f->facts.dir, dir) < 0 ||
+	    local_files_open_in(s->files, dir, f->facts.name, &file) < 0)
+		return false;
+	fd = local_file_read(&file);
+	return fd >= 0 && local_files_sample(fd, l->bytes, &sample) && sample.sum == l->sum &&
+	       (!l->whole || l->whole == local_files_sum(fd, l->bytes));
 }
 
 static bool is_directory_unchanged(const struct search *s, const struct object_key *key)
@@ -62,8 +74,7 @@ static bool is_directory_unchanged(const struct search *s, const struct object_k
 	if (local_files_locate(s->files, key, path) < 0 ||
 	    local_files_open(s->files, path, &dir) < 0 || fd_opendir(dir.fd, ".", &list) < 0)
 		return false;
-	if (is_newer(s, &dir.st) &&
-	    (file_time_nsec(dir.st.st_ctim) < s->boot_nsec || has_lost_file(s, &dir)))
+	if (is_newer(s, &dir.st) && file_time_nsec(dir.st.st_ctim) < s->boot_nsec)
 		return false;
 	while ((errno = 0, e = readdir(list)))
 		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
@@ -73,6 +84,18 @@ static bool is_directory_unchanged(const struct search *s, const struct object_k
 	return !errno;
 }
 
+static bool is_as_logged(const struct search *s, const struct logged_file *f)
+{
+	struct stat st;
+
+	if (local_files_stat(s->files, &f->facts.key, &st) && st.st_nlink)
+		return S_ISDIR(st.st_mode) ? is_directory_unchanged(s, &f->facts.key)
+					   : has_old_contents(s, f, &st);
+	/* A whole tmpfs is gone, and the restore deals with that. */
+	return f->facts.removed || write_log_is_nameless(&f->facts) ||
+	       !local_files_stat(s->files, &f->facts.dir, &st);
+}
+
 bool power_cut_has_hidden_nothing(const struct local_files *files, const struct write_log *log,
 				  int64_t boot_nsec)
 {
@@ -80,11 +103,7 @@ bool power_cut_has_hidden_nothing(const struct local_files *files, const struct 
 	bool is_unchanged = boot_nsec > log->saved_nsec; /* or the clock has gone back */
 
 	for (const struct logged_file *f = log->files; is_unchanged && f; f = f->hh.next) {
-		struct stat st;
-
-		if (local_files_stat(files, &f->facts.key, &st) && S_ISDIR(st.st_mode) &&
-		    st.st_nlink)
-			is_unchanged = is_directory_unchanged(&s, &f->facts.key);
+		is_unchanged = !f->facts.key.fsid || is_as_logged(&s, f);
 		credentials_raise();
 	}
 	return is_unchanged;

@@ -12,7 +12,7 @@
 
 /*
  * True if no name and no other file has changed in the directories of @log since it was saved.
- * Files that were made after @boot_nsec do not count.
+ * Files that were made after @boot_nsec do not count. The job's closed files must have their data.
  *
  * The tracker saves a log soon after any change there. It does so at once if the job changes a
  * further directory, or removes an old file, because those changes may not show here.

@@ -99,7 +99,7 @@ static int serve_restore(struct watch *w, const struct request *peer,
 	if (r == -WITNESS_REFUSED && is_preview)
 		account_write(&plan, out);
 	if (r < 0 && acts)
-		watch_note_refusal(w, m->job, m->deputy);
+		watch_note_restore(w, m->job, m->deputy);
 	if (r < 0) {
 		pack_raw(out, e.text, strlen(e.text) + 1);
 		return r;
@@ -110,7 +110,7 @@ static int serve_restore(struct watch *w, const struct request *peer,
 		follow(w, m);
 	if (acts && plan.epoch) {
 		go_back(w, plan.epoch);
-		lengths_adopt(w, m, plan.epoch);
+		lengths_adopt(w, m, plan.epoch, &plan.returning);
 	}
 	account_write(&plan, out);
 	return 0;
@@ -123,6 +123,8 @@ static int serve_check(struct watch *w, const struct request *peer, const struct
 
 	if (r < 0)
 		return r;
+	if (m->job)
+		watch_note_restore(w, m->job, 0);
 	return has_rival(w, m, DYING_MS) || !job_is_sole_author(&plan) ? -WITNESS_REFUSED : 0;
 }
 

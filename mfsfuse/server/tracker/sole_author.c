@@ -23,7 +23,8 @@ static bool is_own(const struct plan *p, const struct local_file *file, bool is_
 
 	return log->gap < epoch && f && f->facts.foreign < epoch &&
 	       file_time_nsec(file->st.st_mtim) <= f->facts.seen_nsec &&
-	       (is_saved || f->facts.created >= epoch) && file->st.st_nlink == 1;
+	       (is_saved || f->facts.created >= epoch) && file->st.st_nlink == 1 &&
+	       write_log_is_name_own(log, &file->dir_key, file->name, epoch);
 }
 
 /* Returns a descriptor of the file, or -1 if it is not the job's alone. */

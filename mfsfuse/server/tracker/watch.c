@@ -38,8 +38,8 @@ struct watch {
 	struct write_log log;
 	enum log_news news;
 	int64_t news_ms, saved_ms;
-	uint64_t refused_job; /* the last restore that has failed, and its deputy */
-	pid_t refused_deputy;
+	uint64_t restore; /* a restore that the write log does not follow, and its deputy */
+	pid_t restore_deputy;
 	pid_t user; /* the thread that serves a request, or 0; it owns the next two */
 	struct local_files *files;
 	bool has_rebooted;
@@ -80,7 +80,7 @@ static enum author author_for(const struct watch *w, const struct change_event *
 
 	if (tid && tid == w->user)
 		return AUTHOR_REWIND;
-	if ((tid && (tid == w->log.deputy || tid == w->refused_deputy)) ||
+	if ((tid && (tid == w->log.deputy || tid == w->restore_deputy)) ||
 	    (job && job == jobid_seq(w->log.job)))
 		return AUTHOR_JOB;
 	if (job == AUTHORS_UNKNOWN && e->mask & TRACKER_NAME_EVENTS &&
@@ -390,11 +390,11 @@ void watch_follow(struct watch *w, uint64_t job, pid_t deputy)
 	change_queue_free(queue);
 }
 
-void watch_note_refusal(struct watch *w, uint64_t job, pid_t deputy)
+void watch_note_restore(struct watch *w, uint64_t job, pid_t deputy)
 {
 	LOCK_SCOPE(&lock);
-	w->refused_job = job;
-	w->refused_deputy = deputy;
+	w->restore = job;
+	w->restore_deputy = deputy;
 }
 
 void watch_sync(int fd)
@@ -463,14 +463,15 @@ static void save_logs(void)
 
 		if (w->news != NEWS_URGENT && clock_ms() < w->saved_ms + SAVE_MS)
 			continue;
-		if (w->refused_deputy && !watch_is_alive(w->refused_job)) {
+		if (w->restore && !watch_is_alive(w->restore)) {
 			read_events();
-			w->refused_deputy = 0;
+			w->restore = 0;
+			w->restore_deputy = 0;
 		}
 		has_ended = !w->user && !watch_is_alive(w->log.job);
 		if (w->news || has_ended)
 			save_log(w, has_ended);
-		if (has_ended && !w->user && !w->news && !w->refused_deputy)
+		if (has_ended && !w->user && !w->news && !w->restore)
 			remove_watch(w);
 	}
 }

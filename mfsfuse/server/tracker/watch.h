@@ -40,8 +40,11 @@ bool watch_has_rebooted(const struct watch *w);
 void watch_close_gap(struct watch *w);
 /* From now on the writes of this job and its deputy count. Needs root. */
 void watch_follow(struct watch *w, uint64_t job, pid_t deputy);
-/* So do those of a failed restore's deputy, which may explain that in the job's output file. */
-void watch_note_refusal(struct watch *w, uint64_t job, pid_t deputy);
+/*
+ * Keeps watching while this restore lives, so that what it takes back after a failure passes for no
+ * other program's change. Nor does its deputy's message in the job's output file.
+ */
+void watch_note_restore(struct watch *w, uint64_t job, pid_t deputy);
 /* Takes @fd, and soon writes its data to disk. */
 void watch_sync(int fd);
 

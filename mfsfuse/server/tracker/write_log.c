@@ -154,6 +154,65 @@ void write_log_make_room(struct write_log *log)
 	}
 }
 
+static void add_length(struct logged_file *f, struct length l)
+{
+	struct length *all;
+
+	if (f->lengths && f->length_count == WRITE_LOG_MARKS_MAX)
+		memmove(f->lengths, f->lengths + 1, --f->length_count * sizeof(l));
+	all = reallocarray(f->lengths, f->length_count + 1, sizeof(l));
+	if (!all)
+		return;
+	f->lengths = all;
+	f->lengths[f->length_count++] = l;
+}
+
+/*
+ * The job may build a file's successor on it. So a further entry for the name keeps at which
+ * checkpoints the file was watched there, and when somebody else has changed it.
+ */
+static void leave_name(struct write_log *log, const struct logged_file *f, enum author author)
+{
+	const uint32_t foreign = author == AUTHOR_OTHER ? log->epoch : f->facts.foreign;
+	struct object_key key = key_of_name(&f->facts.dir, f->facts.name);
+	struct logged_file *name;
+
+	if (author == AUTHOR_REWIND || (author != AUTHOR_JOB && !f->facts.written) ||
+	    (!foreign && !f->length_count))
+		return;
+	key.len++;
+	name = write_log_add(log, &key, &f->facts.dir, f->facts.name);
+	if (!name)
+		return;
+	name->facts.foreign = MAX(name->facts.foreign, foreign);
+	for (const struct length *l = f->lengths; l < f->lengths + f->length_count; l++)
+		if (l->last > f->facts.renamed)
+			add_length(name,
+				   (struct length){.first = MAX(l->first, f->facts.renamed + 1),
+						   .last = l->last});
+}
+
+static bool has_name(const struct logged_file *f, const struct object_key *dir, const char *name)
+{
+	return name && strcmp(f->facts.name, name) == 0 &&
+	       memcmp(&f->facts.dir, dir, sizeof(*dir)) == 0;
+}
+
+bool write_log_is_name_own(const struct write_log *log, const struct object_key *dir,
+			   const char *name, uint32_t epoch)
+{
+	bool was_watched = false;
+
+	for (const struct logged_file *f = log->files; f; f = f->hh.next) {
+		if (!has_name(f, dir, name))
+			continue;
+		if (f->facts.foreign >= epoch)
+			return false;
+		was_watched |= f->facts.renamed < epoch && write_log_length_at(f, epoch).last;
+	}
+	return was_watched;
+}
+
 /* ------------------------------------------------------------------ events */
 
 static enum log_news note_overflow(struct write_log *log)
@@ -196,6 +255,7 @@ static enum log_news note_end(struct write_log *log, struct logged_file *f,
 	if (e->mask & FAN_ONDIR && facts.created == log->epoch &&
 	    HASH_COUNT(log->files) < NAMES_MAX)
 		return NEWS_NONE;
+	leave_name(log, f, author);
 	write_log_drop(log, f);
 	if (!facts.written || facts.removed || write_log_is_nameless(&facts))
 		return NEWS_NONE;
@@ -255,9 +315,12 @@ static enum log_news note_change(struct write_log *log, struct logged_file *f,
 
 	if (author == AUTHOR_JOB && (is_link || e->mask & FAN_RENAME))
 		add_passing_name(log, &e->dir.key, e->dir.name);
-	/* A further link changes no contents. */
-	if (is_link)
+	/* A further link changes no contents. A failed restore renames that to the old name. */
+	if (is_link || (f && author != AUTHOR_JOB && e->mask == FAN_RENAME &&
+			has_name(f, &place->key, place->name)))
 		return NEWS_PLAIN;
+	if (f && author == AUTHOR_JOB && e->mask & FAN_RENAME)
+		leave_name(log, f, author);
 	if (author == AUTHOR_JOB && place->name)
 		f = write_log_add(log, &e->self.key, &place->key, place->name);
 	if (!f)
@@ -321,19 +384,6 @@ enum log_news write_log_note(struct write_log *log, const struct change_event *e
 
 /* ------------------------------------------------------------------ checkpoints */
 
-static void add_length(struct logged_file *f, struct length l)
-{
-	struct length *all;
-
-	if (f->lengths && f->length_count == WRITE_LOG_MARKS_MAX)
-		memmove(f->lengths, f->lengths + 1, --f->length_count * sizeof(l));
-	all = reallocarray(f->lengths, f->length_count + 1, sizeof(l));
-	if (!all)
-		return;
-	f->lengths = all;
-	f->lengths[f->length_count++] = l;
-}
-
 static void mark_file(struct logged_file *f, uint32_t epoch)
 {
 	struct length *l = f->length_count ? &f->lengths[f->length_count - 1] : NULL;
@@ -360,9 +410,12 @@ void write_log_mark(struct write_log *log, const uint8_t *checkpoint)
 
 void write_log_adopt(struct write_log *log, uint32_t epoch)
 {
-	for (struct logged_file *f = log->files; f; f = f->hh.next)
-		if (f->state == FILE_MEASURED && f->now.use && !write_log_length_at(f, epoch).last)
+	for (struct logged_file *f = log->files; f; f = f->hh.next) {
+		if (f->state == FILE_MEASURED && (f->now.use || f->has_returned) &&
+		    !write_log_length_at(f, epoch).last)
 			mark_file(f, epoch);
+		f->has_returned = false;
+	}
 }
 
 struct log_mark write_log_mark_of(const struct write_log *log, const uint8_t *checkpoint)

@@ -53,6 +53,7 @@ struct logged_file {
 	char *path; /* of a directory at the last checkpoint or the job's first change, or NULL */
 	int64_t placed_ms;      /* when an event has led to that path, or 0; it is not stored */
 	bool is_older_than_job; /* and lies in its working directory; not stored either */
+	bool has_returned;      /* a restore has just made it; not stored either */
 	UT_hash_handle hh;
 };
 
@@ -113,7 +114,7 @@ enum log_news write_log_note(struct write_log *log, const struct change_event *e
 
 /* Ties the present epoch, and the lengths of the measured files, to @checkpoint. */
 void write_log_mark(struct write_log *log, const uint8_t *checkpoint);
-/* Gives each open file that has no length in @epoch its present one. */
+/* Gives each open or returned file that has no length in @epoch its present one. */
 void write_log_adopt(struct write_log *log, uint32_t epoch);
 /* Returns zeroes if the checkpoint is unknown. */
 struct log_mark write_log_mark_of(const struct write_log *log, const uint8_t *checkpoint);
@@ -121,6 +122,10 @@ struct log_mark write_log_mark_of(const struct write_log *log, const uint8_t *ch
 void write_log_go_back(struct write_log *log, uint32_t epoch);
 /* Linux reports no creation of a file from O_TMPFILE, and calls it "#INODE". */
 bool write_log_is_nameless(const struct file_facts *f);
+/* True if the file with this name at the checkpoint of @epoch, and all since, had no other writer.
+ */
+bool write_log_is_name_own(const struct write_log *log, const struct object_key *dir,
+			   const char *name, uint32_t epoch);
 /* Returns zeroes if the length is unknown. */
 struct length write_log_length_at(const struct logged_file *f, uint32_t epoch);
 

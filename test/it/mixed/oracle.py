@@ -60,6 +60,7 @@ def find_rollbacks(member, records, restores, may_lack_records):
 def reasons_to_go_back(job):
     """Returns the times after which the job may go back, once for each."""
     harms = [at for at, _ in job.harms] if job.traits & {"recover", "retry"} else []
+    harms += job.home_failures if "retry" in job.traits else []
     return harms + ([job.submitted] if job.origin else [])
 
 
@@ -113,7 +114,8 @@ def outcome(job, records, fault_times):
     if end.status == CHILD_WAS_KILLED:
         demand(kills or any(may_be_lost(one, fault_times) for one in (job, *ancestors(job))), "it has lost a child")
         return "killed child"
-    demand(end.status == spec.status, "its status is wrong")
+    is_doubted = job.home_failures and not spec.status and end.status == 125 and "home was restarted" in end.text
+    demand(end.status == spec.status or is_doubted, "its status is wrong")
     demand(records and (job.was_told_to_stop or records[-1][2] == spec.ticks), "it has ended before its time")
     return "end"
 

@@ -301,9 +301,11 @@ class Round:
         return not job.client or job.client.poll() is not None
 
     def lead_to_end(self, job):
-        """Takes back only what the campaign has done. All else must come right by itself."""
+        """Takes back only what the campaign has done. All else must come right by itself, or ask."""
         if job.is_held and job.control("continue", job.id):
             job.is_held = False
+        if job.row().get("state") == "stalled":  # a fault has hidden its last writes, so it asks its user
+            job.control("update", "--roll-back", "--overwrite", job.id)
         if job.must_die and (job.home_failures or job.harms):  # the signal may be lost with home or with the copy
             job.control("kill", f"-{int(min(job.kills))}", job.id)
         if job.successor and not job.must_die:
