@@ -103,8 +103,8 @@ If the restore finds any other change, it names the files, changes nothing and f
 The restore also fails if home has not seen all that the job did since the checkpoint. That happens:
 
 - at a new home, and after a restart of home's *mosix-mfsd*;
-- after a power cut at home. A recovery still succeeds, unless files came or went in the job's directories in the last
-  seconds before it;
+- after a power cut at home. A recovery still succeeds if the job's directories were quiet. No file may have come or gone
+  there in the last seconds, and no other job or program may have changed one then or since;
 - if the job works or appends on NFS, ZFS, overlayfs or a subvolume of btrfs;
 - if the job has written thousands of files;
 - after 64 later checkpoints, or the restore of an earlier one.

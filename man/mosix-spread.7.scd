@@ -120,8 +120,8 @@ together with _FILE_. The next checkpoint to _FILE_ deletes them, unless a copy 
 
 A family cannot be saved while a command of MOSIX runs inside it, or with more than 512 children.
 
-End the original job first, because a restore resets the Python semaphores that it still uses. It resets the files that its
-children have open only with *--roll-back*. It never resets System V semaphores or message queues.
+End the original job first, because a restore resets the Python semaphores that it still uses. It may need *--roll-back* for
+the files that its children have open. It never resets System V semaphores or message queues.
 
 # LIMITS
 

@@ -164,7 +164,8 @@ whose home is this node. They also filter the list of *ps*.
 
 *freeze*, *continue* [*-j*] _JOB_...
 	Stop all processes of the jobs, or resume them. A waiting job that is frozen does not start.
-	After a reboot of a job's home, *continue* also confirms that its files are whole (SHUTDOWN in *mosixd*(8)).
+	For a running job that has outlived a reboot of its home, *continue* confirms that its files are whole (SHUTDOWN in
+	*mosixd*(8)).
 
 *park* [*-j*] _JOB_...
 	Save the jobs to disk and free their memory, until *continue* or *migrate* resumes them.

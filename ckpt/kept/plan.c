@@ -369,6 +369,12 @@ static bool holds_data(const struct kept_restore *restore, const Kept__File *f)
 	return !end || strcmp(end, "-shm") != 0 || !is_part_of_database(restore, f);
 }
 
+/* The write tracker does not see who has changed these. */
+static bool has_saved_rights(const Kept__File *f, const struct stat *now)
+{
+	return now->st_mode == f->mode && now->st_uid == f->uid && now->st_gid == f->gid;
+}
+
 static enum kept_action action_for_different(const struct kept_restore *restore, Kept__File *f,
 					     const struct stat *now, struct err *remark)
 {
@@ -377,7 +383,7 @@ static enum kept_action action_for_different(const struct kept_restore *restore,
 	bool can_roll_back;
 
 	if (restore->is_sole_author && S_ISREG(f->mode) && f->uses & (KEPT_WRITES | KEPT_SCRATCH) &&
-	    S_ISREG(now->st_mode) && now->st_uid == f->uid && check_creation(restore, f, NULL) == 0)
+	    has_saved_rights(f, now) && check_creation(restore, f, NULL) == 0)
 		return KEPT_ROLL_BACK;
 	can_roll_back = is_written && check_creation(restore, f, remark) == 0;
 	if (can_roll_back && (!S_ISREG(now->st_mode) || now->st_uid != f->uid)) {

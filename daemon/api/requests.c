@@ -147,11 +147,12 @@ static void do_lock(struct job *j, const struct requester *who, bool on)
 
 static void do_freeze(struct job *j, const struct requester *who, bool on)
 {
+	const bool was_held = job_is_frozen(j, JOB_HELD_BY_USER) || job_is_parked(j);
 	struct err e;
 	int r = job_freeze(j, on, &e);
 
 	j->checkpoints.awaits_user &= on;
-	if (!on)
+	if (!on && !was_held && r == 0)
 		survivor_accept(j);
 	reply_result(j->d, who, r, &e);
 }

@@ -69,6 +69,8 @@ static void fill_record(Mosix__JobRecord *m, const struct job *j)
 	m->started = j->start_time;
 	m->born_usec = (uint64_t)j->born_usec;
 	m->has_is_unsaved = m->is_unsaved = j->spec->recover && !j->checkpoints.was_saved;
+	m->has_failed_status = j->checkpoints.failed_status != 0;
+	m->failed_status = j->checkpoints.failed_status;
 	m->has_stops_until_usec = j->checkpoints.stops_until_usec != 0;
 	m->stops_until_usec = j->checkpoints.stops_until_usec;
 	m->start_node = j->start_node;
@@ -182,6 +184,7 @@ static void load_fields(struct job *j, const Mosix__JobRecord *m)
 	j->start_time = m->started;
 	j->born_usec = job_record_born_usec(m);
 	j->checkpoints.was_saved = !m->is_unsaved;
+	j->checkpoints.failed_status = j->spec->queue ? m->failed_status : 0;
 	j->checkpoints.stops_until_usec = m->has_born_usec ? m->stops_until_usec : 0;
 	j->start_node = m->start_node;
 	j->move.count = m->moves;

@@ -22,6 +22,7 @@
 #include "daemon/home/ended/end.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/saved/checkpoint_recover.h"
 #include "daemon/home/start/job_admission.h"
 #include "daemon/home/start/queued_start.h"
 #include "daemon/home/start/spec.h"
@@ -678,8 +679,10 @@ static bool is_requeued_for_loss(const struct waiting_job *w, const struct job *
 /* A new start would replace the checkpoint of a job that has timed out, or has run to its end. */
 static bool needs_retry(const struct job *j)
 {
+	const bool has_finished = survivor_doubt(j) && recovery_has_checkpoint(j);
+
 	return (j->end.status || j->end.lost) && job_spec_has_retries(j->spec) &&
-	       !((j->queued.timed_out || survivor_doubt(j)) && j->spec->checkpoint_every);
+	       !((j->queued.timed_out || has_finished) && j->spec->checkpoint_every);
 }
 
 void turns_on_job_ending(struct job *j)

@@ -123,6 +123,7 @@ try "but not after another program has written one" not_alone 'echo 3 >count'
 try "or while it may" not_alone '(gate 3) >>count & await 3'
 try "even from another node" not_alone 'mosix-run -n n2 bash -c "gate 3 >>count" & await 3'
 try "or if the file has a further name" not_alone 'ln count other'
+try "or other rights" not_alone 'chmod 600 count'
 try "or is an older one that the checkpoint lacks" not_alone take
 
 successor() { # COMMAND RESULT: the job builds each version of its file on the last

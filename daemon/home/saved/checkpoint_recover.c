@@ -176,9 +176,9 @@ bool recovery_takes_retry(struct job *j, uint32_t status, struct err *why)
 		j->spec->queue->tries + 1, wait_status_text((int)status).s);
 	deputy_send_notice(j, why->text);
 	err_set(why, 0, "It %s", wait_status_text((int)status).s);
-	job_count_try(j);
 	j->checkpoints.recoveries = 0;
 	j->checkpoints.failed_status = status;
+	job_count_try(j);
 	return true;
 }
 
