@@ -24,7 +24,7 @@
 #include "daemon/base/service_manager.h"
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/node_info.h"
-#include "daemon/home/survivors.h"
+#include "daemon/home/ended/survivors.h"
 #include "daemon/lifecycle.h"
 #include "daemon/mfs/mfs.h"
 #include "daemon/reload_command.h"

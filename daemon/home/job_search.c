@@ -20,13 +20,13 @@
 #include "daemon/cluster/gossip/gossip_io.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/copies/copy_state.h"
+#include "daemon/home/ended/survivors.h"
 #include "daemon/home/jobs.h"
 #include "daemon/home/jobs_priv.h"
 #include "daemon/home/life.h"
 #include "daemon/home/reconcile.h"
 #include "daemon/home/record.h"
 #include "daemon/home/start/start_order.h"
-#include "daemon/home/survivors.h"
 #include "policy/reconcile.h"
 
 /* Time for the nodes that have copies of our jobs to notice that we are back and dial us. */

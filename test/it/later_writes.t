@@ -91,8 +91,8 @@ own_state() { # FROM TO
 		      *(base.execute("select sum(n) from t").fetchone()[0] for base in bases))
 		PY
 		mosix-run -n "$1" python3 job.py &
-		go_beyond $! 2>/dev/null; end $!; pass 2
-		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | grep -o 'count would be rolled back'
+		job=$!; go_beyond $job 2>said || cat said; end $job; pass 2
+		mosixctl checkpoint --verify saved | tr -s '\n ' ' ' | sed 's/.*\(count would be rolled back\).*/\1\n/'
 		mosix-run -n "$2" --restore saved 2>said || cat said
 		show .{count,state,previous}.replaced-1
 	SH

@@ -360,8 +360,8 @@ log_has() { [ "$(log_count "$1" "$2")" -gt "${3:-0}" ]; }
 
 # has_write_log DIRECTORY: n1 has saved a write log since the last change of a name there
 has_write_log() {
-	lab sh n1 sh -c 'find /var/lib/mosix/trails -type f -name "*[0-9]" -printf "%T@\n" |
-		awk -v changed="$(stat -c %.3Z "$0")" "\$1 > changed + 0.04" | grep . && sync -f /var/lib/mosix' "$1"
+	lab sh n1 sh -c 'for log in /var/lib/mosix/trails/*[0-9]; do od -An -tu8 -j24 -N8 "$log"; done |
+		awk -v changed="$(stat -c %.3Z "$0")" "\$1 / 1e9 > changed + 0.02" | grep . && sync -f /var/lib/mosix' "$1"
 }
 # overwrite_unseen JOB: alice's job waits for her, because n1 has missed its writes; she lets it go on
 overwrite_unseen() {

@@ -37,6 +37,24 @@ recovered() {
 }
 try "a job is recovered when its guest is killed" recovered "lose_guests n2" true
 try "a job is recovered when its node loses power" recovered "lab kill n2" "lab start n2"
+
+# Home's file server had the file open for the dead node.
+open_state() {
+	wait_for 30 no_link_down
+	new_directory
+	job=$(here mosix-run -d -n n2 --checkpoint-every 1h --checkpoint-file saved bash -c 'echo 1 >count; exec 3<>count; : >ready
+		until [ -e go ]; do sleep 0.1; done; echo $(($(<count) + 1)) >&3; until [ -e end ]; do sleep 0.1; done')
+	wait_for 20 here test -e ready
+	here mosixctl checkpoint "$job" saved
+	here touch go
+	wait_for 20 here grep -qx 2 count
+	lab kill n2
+	here touch end
+	here timeout 100 mosixctl wait "$job"
+	lab start n2
+	assert_eq "$(here cat count .count.replaced-1 | xargs)" '2 2'
+}
+! campaign || try "... and a file that it had open is rolled back" open_state
 # The old copy can still reach its files.
 try "a job is recovered when only its node's mosixd hangs; the old copy stops first" \
 	recovered "signal_daemon STOP" "signal_daemon CONT"

@@ -18,6 +18,7 @@
 #include "daemon/home/deputy/deputy.h"
 #include "daemon/home/ended/ended_jobs.h"
 #include "daemon/home/ended/notices.h"
+#include "daemon/home/ended/survivors.h"
 #include "daemon/home/family.h"
 #include "daemon/home/job_pids.h"
 #include "daemon/home/job_store.h"
@@ -26,7 +27,6 @@
 #include "daemon/home/life.h"
 #include "daemon/home/orders.h"
 #include "daemon/home/record.h"
-#include "daemon/home/survivors.h"
 
 static void log_end(const struct job *j)
 {

@@ -46,8 +46,10 @@ static bool check_batch(const struct plan *p, struct unpacker *files)
 	struct witness_file f;
 	int fds[BATCH_MAX];
 	size_t count = 0;
-	bool are_own = steps;
+	bool are_own = true;
 
+	if (!steps)
+		return false;
 	while (are_own && files->len && count < BATCH_MAX) {
 		each[count] = &steps[count];
 		fds[count] = witness_next_file(files, &f) ? open_own(p, &f) : -1;

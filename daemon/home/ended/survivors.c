@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides whether a reboot of home may have cost a job files; see survivors.h. */
-#include "daemon/home/survivors.h"
+#include "daemon/home/ended/survivors.h"
 
 #include <errno.h>
 #include <fcntl.h>

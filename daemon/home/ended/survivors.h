@@ -4,8 +4,8 @@
  * loses the last writes, and any reboot empties /tmp. No call tells the job, and nobody can check.
  * So it runs on, but counts as a success only if its user accepts that.
  */
-#ifndef MOSIX_DAEMON_HOME_SURVIVORS_H
-#define MOSIX_DAEMON_HOME_SURVIVORS_H
+#ifndef MOSIX_DAEMON_HOME_ENDED_SURVIVORS_H
+#define MOSIX_DAEMON_HOME_ENDED_SURVIVORS_H
 
 #include "daemon/home/jobs.h"
 
