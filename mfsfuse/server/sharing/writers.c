@@ -15,8 +15,10 @@
 #include "common/fail_point.h"
 #include "common/fd.h"
 #include "common/files/identity.h"
+#include "common/mfs/lost_copies.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/fds.h"
+#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/leases.h"
 #include "mfsfuse/server/sharing/local_mappings.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
@@ -392,6 +394,21 @@ bool writers_exist(int fd)
 	struct file_key key;
 
 	return get_file_key(fd, &key) && has_client_writer(&key);
+}
+
+bool writers_exist_beside_lost(int fd, uint32_t seq)
+{
+	const struct written_file *f;
+	struct file_key key;
+
+	if (!get_file_key(fd, &key))
+		return false;
+	LOCK_SCOPE(&lock);
+	f = find_written_file(&key);
+	for (const struct writer *w = f ? f->writers : NULL; w; w = w->next)
+		if ((w->s->home && w->s->home != server.node) || !lost_copy_exists(w->s->node, seq))
+			return true;
+	return false;
 }
 
 /* A lease cannot tell a local writer from the server, but programs that lock need no search. */

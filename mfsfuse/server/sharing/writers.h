@@ -74,6 +74,8 @@ void writers_end_sharing(int fd);
 
 /* True if a client has the file open for writing. */
 bool writers_exist(int fd);
+/* The same, without a silent node on which home has given up its job @seq. Needs root. */
+bool writers_exist_beside_lost(int fd, uint32_t seq);
 
 /* True if a client may map the file and no client uses locks. Stores the file's handle in @ret. */
 bool writers_find_mappable(int fd, struct mfs_fh *ret);

@@ -2,8 +2,8 @@
 /* Looks each file up in the write log, and then searches for its writers; see sole_author.h. */
 #include "mfsfuse/server/tracker/sole_author.h"
 
-#include "common/array.h"
 #include "common/fd.h"
+#include "common/job_id.h"
 #include "mfsfuse/server/base/credentials.h"
 #include "mfsfuse/server/files/exports.h"
 #include "mfsfuse/server/sharing/writers.h"
@@ -33,10 +33,11 @@ static int open_own(const struct plan *p, const struct witness_file *f)
 	LOCAL_FILE(file);
 
 	if (local_files_open(watch_files(p->w), f->path, &file) < 0 ||
-	    (p->peer && !exports_can_move(p->peer, f->path)) || !is_own(p, &file, f->offset) ||
-	    writers_exist(file.fd))
+	    (p->peer && !exports_can_move(p->peer, f->path)) || !is_own(p, &file, f->offset))
 		return -1;
-	return steal_fd(&file.fd);
+	credentials_raise();
+	return writers_exist_beside_lost(file.fd, jobid_seq(p->request->job)) ? -1
+									      : steal_fd(&file.fd);
 }
 
 static bool check_batch(const struct plan *p, struct unpacker *files)
