@@ -760,9 +760,7 @@ os.setxattr("file", "system.posix_acl_access", b"\2\0\0\0" + b"".join(struct.pac
 	assert_eq "$(here python3 -c "$acl")" "$before" ACL
 	fails here flock -n file true
 	run_out
-	restore saved
-	said 'file is rolled back'
-	run_out
+	refused 'file has changed since the checkpoint' saved
 }
 try "a file comes back with its ACL and lock, and a second restore knows it" locks_and_acl
 
