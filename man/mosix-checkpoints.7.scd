@@ -82,7 +82,7 @@ A restored job repeats all that it did after the checkpoint. So the restore firs
 - It rolls back the saved files that the job has rewritten or replaced, such as a database or a status file. The newer
   contents stay in _.NAME.replaced-N_.
 
-*--roll-back* does the last for open files and private temporary files even if another program has written them too. End a
+With *--roll-back*, the restore rolls back open files and private temporary files even if another program has written them. End a
 database's other users first, and do not replace it with a copy (DATABASES in *mosix-consistency*(7)).
 
 If a program or library has changed, or an input was replaced, the job uses a private copy of the saved file. So the job

@@ -68,7 +68,7 @@ static bool answer_question(int sk, uid_t caller)
 {
 	const uint64_t to_read_proc = CAP_BIT(CAP_SYS_PTRACE) | CAP_BIT(CAP_DAC_READ_SEARCH);
 
-	/* Whoever reads the parent's output must see its end. */
+	/* This is mosix-store's stream, whose end the worker must see. */
 	close(STDOUT_FILENO);
 	if (confine_capabilities(to_read_proc) == 0 && call_filter_install(CALLS_OF_AGENT) == 0)
 		while (answer_question(sk, caller))

@@ -48,7 +48,10 @@ struct kept_restore {
 	bool keeps_output; /* the job gets its KEPT_OUTPUT again */
 	bool was_parked;   /* nothing on disk changes, */
 	bool has_booted;   /* except that the volatile files come back after a reboot of home */
-	/* Asks the write tracker WITNESS_CHECK about these @files; may be NULL. */
+	/*
+	 * Asks the write tracker whether the job alone has changed @files. If this is NULL, the
+	 * plan rolls back only what the user has asked for.
+	 */
 	bool (*is_sole_author)(void *arg, const struct packer *files);
 	/* Is called often during long work; may be NULL. A negative errno ends the work. */
 	int (*pulse)(void *arg);

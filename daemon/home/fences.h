@@ -20,8 +20,7 @@ struct node;
 
 /* Watches a killed job that will never run again, and its parts, until each is gone or fenced. */
 void fences_watch(struct job *j);
-/* Returns true while a child of @root is neither gone nor fenced. Its deputy may have had no hold.
- */
+/* Returns true while a child of @root is neither gone nor fenced. */
 bool fences_delay_end(const struct job *root);
 void fences_on_link_up(struct node *n);
 int fences_on_list(struct mosixd *d, uint32_t from, const Mosix__Fences *m);

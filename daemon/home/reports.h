@@ -14,7 +14,7 @@ int jobs_on_stats(struct mosixd *d, uint32_t from, Mosix__GuestStats *m);
 
 /*
  * A job's end waits for its parts, its children, its notices and its twins. Its node keeps the
- * report meanwhile. Whoever has delayed the end calls this when the reason has gone.
+ * report meanwhile. The module that has delayed the end calls this when its wait is over.
  */
 void job_retry_end(struct job *j);
 

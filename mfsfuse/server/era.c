@@ -27,6 +27,7 @@
 #include "mfsfuse/server/base/mounts.h"
 #include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/session/connection.h"
+#include "mfsfuse/server/tracker/local_files.h"
 #include "mfsfuse/wire/start_thread.h"
 
 #define BOOT_FILE CONF_RUN "/mfs-era"
@@ -119,7 +120,7 @@ int era_start(void)
 	sigset_t set;
 
 	if (stat(DISK_FILE, &st) == 0)
-		server.former_nsec = (st.st_mtim.tv_sec * INT64_C(1000000000)) + st.st_mtim.tv_nsec;
+		server.former_nsec = file_time_nsec(st.st_mtim);
 	if (!number)
 		number = read_number(DISK_FILE);
 	/*

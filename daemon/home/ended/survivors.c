@@ -55,9 +55,7 @@ void survivor_found(struct job *j)
 	j->reboot.may_have_lost |= !j->reboot.loses_nothing;
 	if (!survivor_doubt(j))
 		return;
-	err_set(&e, 0,
-		"%s. Check its files; it will fail unless you use \"mosixctl continue "
-		"%s\"",
+	err_set(&e, 0, "%s. Check its files; it will fail unless you use \"mosixctl continue %s\"",
 		DOUBT, jobid_str(j->id).s);
 	deputy_send_notice(j, e.text);
 }

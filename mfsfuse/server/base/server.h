@@ -12,7 +12,7 @@ struct server {
 	atomic_uint node;    /* this node's number; 0 = unknown */
 	uint64_t epoch;      /* random per process: tells clients that a restart lost their files */
 	uint64_t era;        /* tells clients that a power cut lost changes (era.h); 0 = unknown */
-	int64_t former_nsec; /* no earlier process has started later than this; 0 = unknown */
+	int64_t former_nsec; /* when the former mosix-mfsd started or shut down; or 0 */
 	atomic_bool shutting_down; /* the node is shutting down and serves no other node */
 	bool fine_times;           /* the kernel has them for some file systems (mounts.h) */
 	unsigned int pins_max;

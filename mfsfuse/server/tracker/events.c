@@ -116,11 +116,13 @@ enum log_news events_note(struct event_looks *looks, struct write_log *log,
 	    was_changed_unseen(looks, log, &e->self.key))
 		change.mask = FAN_MODIFY;
 	news = write_log_note(log, &change, author, clock_read_nsec(CLOCK_REALTIME));
-	/* Both kinds of news are for power_cut.h. */
-	if (news && author == AUTHOR_JOB && place_directory(looks, log, &e->dir))
-		news = NEWS_URGENT;
-	if (news && author == AUTHOR_JOB && place_directory(looks, log, &e->new_dir))
-		news = NEWS_URGENT;
+	/* The search after a power cut relies on the saves that follow here (power_cut.h). */
+	if (news && author == AUTHOR_JOB) {
+		const bool has_placed = place_directory(looks, log, &e->dir);
+
+		if (place_directory(looks, log, &e->new_dir) || has_placed)
+			news = NEWS_URGENT;
+	}
 	if (!news && (write_log_find(log, &e->dir.key) || write_log_find(log, &e->new_dir.key)))
 		news = NEWS_PLAIN;
 	if (!looks->has_missed)

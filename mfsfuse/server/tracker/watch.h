@@ -36,13 +36,13 @@ bool watch_find_place(struct watch *w, const struct object_key *dir, char ret[PA
 bool watch_is_alive(uint64_t job);
 /* True if the node has gone down while the write log's job ran. */
 bool watch_has_rebooted(const struct watch *w);
-/* The job has not run since then. So the log is whole, unless the power cut has hidden a change. */
+/* Call it if the job has not run since home's reboot. See power_cut.h for the other condition. */
 void watch_close_gap(struct watch *w);
 /* From now on the writes of this job and its deputy count. Needs root. */
 void watch_follow(struct watch *w, uint64_t job, pid_t deputy);
 /*
- * Keeps watching while this restore lives, so that what it takes back after a failure passes for no
- * other program's change. Nor does its deputy's message in the job's output file.
+ * Keeps the write log in memory until the restore @job has ended. If that fails, the tracker then
+ * sees mosix-store take its changes back, and counts the message of @deputy as the job's output.
  */
 void watch_note_restore(struct watch *w, uint64_t job, pid_t deputy);
 /* Takes @fd, and soon writes its data to disk. */

@@ -122,8 +122,7 @@ struct log_mark write_log_mark_of(const struct write_log *log, const uint8_t *ch
 void write_log_go_back(struct write_log *log, uint32_t epoch);
 /* Linux reports no creation of a file from O_TMPFILE, and calls it "#INODE". */
 bool write_log_is_nameless(const struct file_facts *f);
-/* True if the file with this name at the checkpoint of @epoch, and all since, had no other writer.
- */
+/* True if only the job has changed the files under this name since the checkpoint of @epoch. */
 bool write_log_is_name_own(const struct write_log *log, const struct object_key *dir,
 			   const char *name, uint32_t epoch);
 /* Returns zeroes if the length is unknown. */
