@@ -55,6 +55,29 @@ open_state() {
 	assert_eq "$(here cat count .count.replaced-1 | xargs)" '2 2'
 }
 ! campaign || try "... and a file that it had open is rolled back" open_state
+
+# The other job would go on with a file that no longer has a name.
+open_for_two() {
+	local other
+	wait_for 30 no_link_down
+	new_directory
+	job=$(here mosix-run -d -n n2 --checkpoint-every 1h --checkpoint-file saved bash -c 'echo 1 >count; : >ready
+		until [ -e go ]; do sleep 0.1; done; echo 2 >count; sleep 1000')
+	wait_for 20 here test -e ready
+	other=$(here mosix-run -d -n n2 bash -c 'exec 3<>count; : >opened; sleep 1000')
+	wait_for 20 here test -e opened
+	here mosixctl checkpoint "$job" saved
+	here touch go
+	wait_for 20 here grep -qx 2 count
+	lab kill n2
+	wait_for 30 waits_for_user
+	lab start n2
+	assert_eq "$(here cat count)" 2
+	here mosixctl kill -KILL "$job"
+	fails here timeout 100 mosixctl wait "$other"
+}
+waits_for_user() { [[ $(here mosixctl explain "$job" | tr -s '\n ' ' ') == */count\ has\ changed* ]]; }
+! campaign || try "... unless another job there has it open too" open_for_two
 # The old copy can still reach its files.
 try "a job is recovered when only its node's mosixd hangs; the old copy stops first" \
 	recovered "signal_daemon STOP" "signal_daemon CONT"

@@ -103,7 +103,7 @@ int lock_owner_new(const struct request *rq, int fd, struct lock_owner **ret)
 	o->refs = 1;
 	o->file = rq->h.file;
 	o->fd = fd;
-	o->writer = writer_new(s, o->fd, O_WRONLY); /* lasts until the locks end */
+	o->writer = writer_new(s, WRITER_OF_LOCKS, o->fd, O_WRONLY); /* lasts until the locks end */
 	writer_note_lock(o->writer, o->fd);
 	pthread_mutex_lock(&s->lock);
 	HASH_FIND(hh, s->lock_owners, &o->key, sizeof(o->key), other);
@@ -294,7 +294,7 @@ int lock_owner_restore(struct session *s, const struct saved_lock_owner *saved)
 	o->file = saved->file;
 	o->shared = saved->shared;
 	o->closed = true; /* perhaps: then no FLUSH follows its last unlock */
-	o->writer = writer_new(s, o->fd, O_WRONLY);
+	o->writer = writer_new(s, WRITER_OF_LOCKS, o->fd, O_WRONLY);
 	writer_note_lock(o->writer, o->fd);
 	HASH_ADD(hh, s->lock_owners, key, sizeof(o->key), o);
 	if (o->hh.tbl)

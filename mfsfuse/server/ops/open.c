@@ -138,7 +138,7 @@ static bool check_local_writers(const struct request *rq, int fd, int flags)
 static struct writer *begin_writing(const struct request *rq, int fd, int flags, bool others,
 				    struct reply *rp)
 {
-	struct writer *w = writer_new(rq->s, fd, flags);
+	struct writer *w = writer_new(rq->s, rq->h.home ? 0 : rq->h.err, fd, flags);
 
 	if (w)
 		lone_mapper_end(rq->s, fd);
@@ -236,7 +236,7 @@ int op_open(struct request *rq, struct reply *rp)
 
 static int add_open_file(struct request *rq, int fd, int flags)
 {
-	struct writer *writer = writer_new(rq->s, fd, flags);
+	struct writer *writer = writer_new(rq->s, 0, fd, flags);
 
 	if (writer)
 		lone_mapper_end(rq->s, fd);

@@ -18,7 +18,6 @@
 #include "common/mfs/lost_copies.h"
 #include "common/scope_lock.h"
 #include "mfsfuse/server/base/fds.h"
-#include "mfsfuse/server/base/server.h"
 #include "mfsfuse/server/changes/leases.h"
 #include "mfsfuse/server/sharing/local_mappings.h"
 #include "mfsfuse/server/sharing/lone_mappers.h"
@@ -59,6 +58,7 @@ struct writer {
 	struct writer *prev, *next;
 	struct written_file *file;
 	const struct session *s;
+	uint32_t job;
 	bool reads; /* also open for reading */
 	bool may_map;
 	bool closing;           /* it no longer conflicts with other writers */
@@ -119,7 +119,7 @@ static struct written_file *find_written_file(const struct file_key *key)
 	return f;
 }
 
-struct writer *writer_new(struct session *s, int fd, int flags)
+struct writer *writer_new(struct session *s, uint32_t job, int fd, int flags)
 {
 	struct file_key key;
 	struct writer *w;
@@ -130,6 +130,7 @@ struct writer *writer_new(struct session *s, int fd, int flags)
 	if (!w)
 		return NULL;
 	w->s = s;
+	w->job = job;
 	w->reads = (flags & O_ACCMODE) == O_RDWR;
 	w->opened_ms = (uint64_t)clock_ms();
 	pthread_mutex_lock(&lock);
@@ -406,7 +407,8 @@ bool writers_exist_beside_lost(int fd, uint32_t seq)
 	LOCK_SCOPE(&lock);
 	f = find_written_file(&key);
 	for (const struct writer *w = f ? f->writers : NULL; w; w = w->next)
-		if ((w->s->home && w->s->home != server.node) || !lost_copy_exists(w->s->node, seq))
+		if ((w->job != seq && w->job != WRITER_OF_LOCKS) ||
+		    !lost_copy_exists(w->s->node, seq))
 			return true;
 	return false;
 }

@@ -14,11 +14,15 @@
 /* A client's open file or lock owner. */
 struct writer;
 
+/* In place of a job, for a lock owner. It can write only through an open file. */
+constexpr uint32_t WRITER_OF_LOCKS = UINT32_MAX;
+
 /*
- * Records that the session has opened @fd with @flags. Returns NULL if the file is not open for
- * writing, or without memory.
+ * Records that the session has opened @fd with @flags. @job is the number of one of this home's
+ * jobs, or 0 if that is not known. Returns NULL if the file is not open for writing, or without
+ * memory.
  */
-struct writer *writer_new(struct session *s, int fd, int flags);
+struct writer *writer_new(struct session *s, uint32_t job, int fd, int flags);
 /*
  * Records that the client lets programs map the file. After this, only writer_close() may free @w.
  */
@@ -74,7 +78,7 @@ void writers_end_sharing(int fd);
 
 /* True if a client has the file open for writing. */
 bool writers_exist(int fd);
-/* The same, without a silent node on which home has given up its job @seq. Needs root. */
+/* The same, without the copies of its job @seq that home has given up. Needs root. */
 bool writers_exist_beside_lost(int fd, uint32_t seq);
 
 /* True if a client may map the file and no client uses locks. Stores the file's handle in @ret. */

@@ -228,7 +228,7 @@ static int restore_file(struct session *s, struct unpacker *in)
 	n.flags = (int)unpack_u32(in);
 	flocked = unpack_u32(in);
 	n.may_map = unpack_u32(in);
-	n.writer = writer_new(s, n.fd, n.flags);
+	n.writer = writer_new(s, 0, n.fd, n.flags);
 	if (unpack_u32(in))
 		writer_note_lock(n.writer, n.fd);
 	r = served_file_add(s, id, &node, &n);
