@@ -129,7 +129,7 @@ the files that its children have open. It never resets System V semaphores or me
 - A family has no *--net* and no GPU, and is never parked.
 - Unless the family is detached and has a checkpoint, the children on a node that dies look killed by SIGKILL.
 - Send SIGKILL to a child from inside the job. From outside it hits the deputy, and the child's last output is lost.
-- To other processes, _/proc_ shows neither the CPU time nor the memory of a child. The parent job sees its deputy there.
+- Only your jobs see a child's CPU time and memory in _/proc_. Its descriptors, mappings and threads there are its deputy's.
 - *wait4*(2) and *time* do not count a child's CPU time; *mosixctl ps* does.
 - A child may miss a brief write to a file that it has mapped.
 - A child has _/dev/tty_ only if one of its standard descriptors is the terminal.

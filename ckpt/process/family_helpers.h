@@ -13,14 +13,19 @@
 #define WATCHER_NAME "mosix-watcher"
 #define STAT_CALLS_NAME "mosix-numbers"
 
-/* A user can fake either answer, so neither may grant a right. */
-static inline bool family_helper_is_deputy(pid_t pid)
+/* A user can fake each answer, so none may grant a right. */
+static inline bool family_helper_runs_deputy(struct proc_path exe_link)
 {
 	char exe[PATH_MAX] = "";
 
 	/* After an upgrade and a restore, the program is a copy in another directory. */
-	return readlink(proc_path(pid, "exe").s, exe, sizeof(exe) - 1) > 0 &&
+	return readlink(exe_link.s, exe, sizeof(exe) - 1) > 0 &&
 	       strncmp(basename(exe), "mosix-deputy", strlen("mosix-deputy")) == 0;
+}
+
+static inline bool family_helper_is_deputy(pid_t pid)
+{
+	return family_helper_runs_deputy(proc_path(pid, "exe"));
 }
 
 /* True for those that trace a running process for a moment, and for one that has ended. */

@@ -99,6 +99,17 @@ static int add_earlier_offsets(const struct shims *p, struct clock_offset *list,
 	return 0;
 }
 
+void clock_shim_read_ticks(pid_t pid, uint64_t ret[4])
+{
+	_cleanup_fd_ int memory = proc_open(pid, "mem");
+	struct shims p = {.kind = &clock_shim, .pid = pid, .memory = memory};
+	struct clock_offset times = {.call = SYS_times};
+
+	if (memory >= 0 && shims_find(&p) == 0 && p.count)
+		(void)add_earlier_offsets(&p, &times, 1);
+	memcpy(ret, times.words, sizeof(times.words));
+}
+
 static int lacks_own_data(void *unused, pid_t pid, pid_t tid)
 {
 	struct user_regs_struct regs = {0};

@@ -30,5 +30,7 @@ struct clock_offset {
  * the process may have been harmed.
  */
 int clock_shim_add(pid_t pid, struct call_site site, struct clock_offset *list, size_t count);
+/* Gives what the shim of a running process adds to times(), or zeros. */
+void clock_shim_read_ticks(pid_t pid, uint64_t ret[4]);
 
 #endif

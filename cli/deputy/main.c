@@ -22,7 +22,9 @@
 #include "cli/run/user/open_file.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
+#include "common/files/own_proc.h"
 #include "common/number.h"
+#include "common/system/proc.h"
 #include "common/version.h"
 #include "job/watcher/deputy_call.h"
 
@@ -228,6 +230,7 @@ int main(int argc, char **argv)
 	struct deputy_end end;
 	struct program p;
 
+	proc_use_directory(own_proc_path());
 	if (!proxy || environ[1])
 		take_kills();
 	if (getenv(DEPUTY_CALL_SPLIT) && !environ[1]) {

@@ -16,9 +16,11 @@
 #include "cli/run/script/script_copy.h"
 #include "cli/run/wide/wide.h"
 #include "common/config/settings.h"
+#include "common/files/own_proc.h"
 #include "common/job_id.h"
 #include "common/safe_text.h"
 #include "common/system/kernel_version.h"
+#include "common/system/proc.h"
 #include "common/version.h"
 #include "job/watcher/deputy_call.h"
 
@@ -84,6 +86,7 @@ int main(int argc, char **argv)
 	struct err e;
 	int status = 0;
 
+	proc_use_directory(own_proc_path());
 	run_opts_parse(&opts, argc, argv);
 	if (run_checkpoint_prepare(&checkpoint, &opts, &e) < 0 ||
 	    (opts.copy_script && script_copy(&opts, &e) < 0))

@@ -20,10 +20,17 @@
 
 #define PROC_FILE_MAX (64 << 10)
 
+static const char *directory = "/proc";
+
+void proc_use_directory(const char *path)
+{
+	directory = path;
+}
+
 struct proc_path proc_path(pid_t pid, const char *fmt, ...)
 {
 	struct proc_path path;
-	const size_t len = (size_t)snprintf(path.s, sizeof(path.s), "/proc/%d/", (int)pid);
+	const size_t len = (size_t)snprintf(path.s, sizeof(path.s), "%s/%d/", directory, (int)pid);
 	va_list args;
 
 	va_start(args, fmt);

@@ -36,6 +36,8 @@ struct proc_path {
  * path that is too long becomes "", which names no file.
  */
 struct proc_path proc_path(pid_t pid, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Makes all these functions use the short @path, which must last, in place of "/proc". */
+void proc_use_directory(const char *path);
 
 /* Reads /proc/PID/@name, of at most 64 KiB. The caller frees *@ret. */
 int proc_read(pid_t pid, const char *name, char **ret);

@@ -93,6 +93,7 @@ static void job_free(struct job *j)
 	msg_free(j->spec);
 	msg_free(j->end.delayed);
 	decisions_done(j);
+	free(j->twins.pids);
 	free(j->move.request);
 	free(j->move.problem);
 	cpu_done(&j->cpu_features);

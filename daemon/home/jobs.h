@@ -127,6 +127,8 @@ struct job_twins {
 	bool exist; /* or have existed */
 	bool has_missed_list;
 	bool are_ending; /* the job's end waits for them to go */
+	uint32_t *pids;  /* of the last list, ascending */
+	size_t count, capacity;
 };
 
 /* daemon/moves/ keeps this state. */

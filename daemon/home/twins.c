@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/config/settings.h"
 #include "common/fd.h"
@@ -20,6 +21,7 @@
 #include "daemon/home/reports.h"
 #include "daemon/home/signals.h"
 #include "job/container/job_spec.h"
+#include "job/twins/process_list.h"
 #include "proto/messages.h"
 
 #define SOCKET_PATH CONF_RUN "/twins.sock"
@@ -190,6 +192,44 @@ static int start_helper(struct mosixd *d)
 	return r < 0 ? r : connect_helper(d);
 }
 
+static void note_pids(struct job_twins *t, ProtobufCBinaryData list)
+{
+	struct unpacker u = {.data = list.data, .len = list.len};
+	struct process_record r;
+
+	for (t->count = 0; t->count < PROCESS_LIST_MAX && process_record_unpack(&u, &r);)
+		if (ARRAY_APPEND(t->pids, t->capacity, t->count, (uint32_t)r.pid) < 0)
+			return;
+}
+
+static int compare_pids(const void *a, const void *b)
+{
+	return (*(const uint32_t *)a > *(const uint32_t *)b) -
+	       (*(const uint32_t *)a < *(const uint32_t *)b);
+}
+
+static bool has_process(const struct job *j, uint32_t pid)
+{
+	const struct job_twins *t = &j->twins;
+
+	return j->spec->pid == pid ||
+	       (t->count && bsearch(&pid, t->pids, t->count, sizeof(pid), compare_pids));
+}
+
+/* A child is newer than the job that has its deputy. */
+const struct job *twins_find_job(const struct job *asker, uint32_t pid)
+{
+	const struct job *found = nullptr;
+
+	for (const struct job *j = jobs_first(asker->d); j; j = j->hh.next)
+		if (j != asker && j->copy.node && j->spec->uid == asker->spec->uid &&
+		    !job_has_ended(j) && !job_is_starting(j) &&
+		    (!j->spec->split || j->copy.gen > 1) && has_process(j, pid) &&
+		    (!found || j->id > found->id))
+			found = j;
+	return found;
+}
+
 int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m)
 {
 	struct job *j = jobs_find(d, m->job);
@@ -202,6 +242,7 @@ int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m)
 		return 0;
 	}
 	j->twins.exist |= m->list.len > 0;
+	note_pids(&j->twins, m->list);
 	if (!helper && m->list.len && !ev_is_active(&pause_timer) && connect_helper(d) < 0 &&
 	    (r = start_helper(d)) < 0) {
 		log_err("Cannot start mosix-twins: %s", strerror(-r));

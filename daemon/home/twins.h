@@ -14,6 +14,8 @@ void twins_stop(struct mosixd *d);
 
 /* Handles MSG_PROCESS_LIST. */
 int twins_on_list(struct mosixd *d, uint32_t from, Mosix__ProcessList *m);
+/* Returns the other job of the same user that has the real process, or NULL. */
+const struct job *twins_find_job(const struct job *asker, uint32_t pid);
 /* Asks again for a list that came before home knew the copy, as after a reboot. */
 void twins_catch_up(struct job *j);
 /*

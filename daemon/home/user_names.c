@@ -22,8 +22,10 @@
 #include "daemon/base/spawn.h"
 #include "daemon/cluster/nodes.h"
 #include "daemon/home/jobs.h"
+#include "daemon/home/twins.h"
 #include "job/container/job_spec.h"
 #include "job/names/nscd.h"
+#include "job/names/processes.h"
 #include "proto/messages.h"
 
 #define IDLE_SECONDS 10.0
@@ -104,12 +106,22 @@ static void on_closed(struct conn *conn, int error)
 	helper_free(conn->owner);
 }
 
+/* One user's large replies must not overflow a link that all jobs share. */
+static void send_to_copy(const struct job *j, Mosix__NameLookup *m)
+{
+	const struct conn *link = node_conn(j->d, j->copy.node);
+
+	m->job = j->id;
+	m->gen = j->copy.gen;
+	if (!link || chan_queued(link->chan) < CONN_HIGH_WATER)
+		(void)node_send(j->d, j->copy.node, MOSIX__MSG_TYPE__MSG_NAME_REPLY, &m->base);
+}
+
 /* The process has the user's rights, so it may answer only that user's jobs. */
 static int on_reply(struct conn *conn, struct chan_frame *f)
 {
 	_cleanup_(msg_freep) Mosix__NameLookup *m = NULL;
 	const struct helper *h = conn->owner;
-	const struct conn *link;
 	const struct job *j;
 
 	if (f->type == MOSIX__MSG_TYPE__MSG_NAME_REPLY && f->len <= message_info(f->type)->max)
@@ -117,12 +129,9 @@ static int on_reply(struct conn *conn, struct chan_frame *f)
 	if (!m)
 		return -EPROTO;
 	j = jobs_find(h->d, m->job);
-	if (!j || j->copy.gen != m->gen || !job_spec_has_user(j->spec, h->user))
-		return 0;
-	/* One user's large replies must not overflow a link that all jobs share. */
-	link = node_conn(h->d, j->copy.node);
-	if (!link || chan_queued(link->chan) < CONN_HIGH_WATER)
-		(void)node_send(h->d, j->copy.node, f->type, &m->base);
+	if (j && j->copy.gen == m->gen && job_spec_has_user(j->spec, h->user) &&
+	    m->kind != MOSIX__LOOKUP_KIND__LOOKUP_ACCOUNT)
+		send_to_copy(j, m);
 	return 0;
 }
 
@@ -166,6 +175,37 @@ static struct helper *helper_get(struct mosixd *d, const Mosix__JobSpec *s)
 	return NULL;
 }
 
+/* Returns false if the lookup is for mosix-names. */
+static bool ask_for_account(const struct job *asker, Mosix__NameLookup *m)
+{
+	struct process_query q;
+	const struct job *j;
+
+	if (m->kind != MOSIX__LOOKUP_KIND__LOOKUP_PROCESS ||
+	    !processes_parse(m->data.data, m->data.len, &q))
+		return false;
+	j = q.wants_real ? twins_find_job(asker, q.pid) : nullptr;
+	q.wants_real = j && node_is_reachable(nodes_find(j->d, j->copy.node));
+	if (!q.wants_real && !q.is_deputy)
+		return false;
+	memcpy(m->data.data, &q, sizeof(q));
+	m->kind = MOSIX__LOOKUP_KIND__LOOKUP_ACCOUNT;
+	m->has_asker = m->has_asker_gen = true;
+	m->asker = asker->id;
+	m->asker_gen = asker->copy.gen;
+	send_to_copy(q.wants_real ? j : asker, m);
+	return true;
+}
+
+static void return_account(const struct job *j, Mosix__NameLookup *m)
+{
+	const struct job *asker = jobs_find(j->d, m->asker);
+
+	m->kind = MOSIX__LOOKUP_KIND__LOOKUP_PROCESS;
+	if (asker && asker->copy.gen == m->asker_gen && asker->spec->uid == j->spec->uid)
+		send_to_copy(asker, m);
+}
+
 int user_names_on_request(struct mosixd *d, uint32_t from, Mosix__NameLookup *m)
 {
 	const struct job *j = jobs_find(d, m->job);
@@ -173,7 +213,11 @@ int user_names_on_request(struct mosixd *d, uint32_t from, Mosix__NameLookup *m)
 
 	if (!j || j->copy.gen != m->gen || j->copy.node != from)
 		return 0;
-	h = helper_get(d, j->spec);
+	if (m->kind == MOSIX__LOOKUP_KIND__LOOKUP_ACCOUNT) {
+		return_account(j, m);
+		return 0;
+	}
+	h = ask_for_account(j, m) ? nullptr : helper_get(d, j->spec);
 	if (!h)
 		return 0;
 	timer_restart(d->loop, &h->idle, IDLE_SECONDS, 0.0);

@@ -20,6 +20,7 @@
 #include "job/guest/guest.h"
 #include "job/guest/measure/lister.h"
 #include "job/guest/move/family_steps.h"
+#include "job/guest/proc/accounts.h"
 #include "job/guest/proc/of_home.h"
 #include "job/guest/system_log.h"
 
@@ -152,6 +153,8 @@ static void on_name(struct guest *g, void *m)
 		system_log_on_reply(m);
 	else if (kind == MOSIX__LOOKUP_KIND__LOOKUP_PROCESS)
 		of_home_on_reply(m);
+	else if (kind == MOSIX__LOOKUP_KIND__LOOKUP_ACCOUNT)
+		accounts_take_order(&g->copy, g->daemon, m);
 	else
 		user_names_on_reply(g->names, m);
 }

@@ -23,11 +23,14 @@ constexpr mode_t LINK = S_IFLNK | 0777;
 
 /* Memory, environment and descriptors are missing: the reader may be a sandbox inside the job. */
 const struct process_file process_files[] = {
-	{".", DIRECTORY},    {"task", DIRECTORY},     {"cgroup", TEXT},    {"children", TEXT},
-	{"cmdline", TEXT},   {"comm", TEXT},          {"cpuset", TEXT},    {"cwd", LINK},
-	{"exe", LINK},       {"limits", TEXT},        {"loginuid", TEXT},  {"oom_adj", TEXT},
-	{"oom_score", TEXT}, {"oom_score_adj", TEXT}, {"schedstat", TEXT}, {"sessionid", TEXT},
-	{"stat", TEXT},      {"statm", TEXT},         {"status", TEXT},    {"wchan", TEXT},
+	{".", DIRECTORY, false},    {"task", DIRECTORY, false}, {"cgroup", TEXT, false},
+	{"children", TEXT, false},  {"cmdline", TEXT, false},   {"comm", TEXT, false},
+	{"cpuset", TEXT, false},    {"cwd", LINK, true},        {"exe", LINK, true},
+	{"io", TEXT, true},         {"limits", TEXT, false},    {"loginuid", TEXT, false},
+	{"oom_adj", TEXT, false},   {"oom_score", TEXT, false}, {"oom_score_adj", TEXT, false},
+	{"schedstat", TEXT, false}, {"sessionid", TEXT, false}, {"smaps_rollup", TEXT, true},
+	{"stat", TEXT, true},       {"statm", TEXT, true},      {"status", TEXT, true},
+	{"wchan", TEXT, false},
 };
 
 static bool is_of_job(pid_t pid)
@@ -104,28 +107,36 @@ static struct proc_path path_of(const struct process_query *q)
 		      : proc_path((pid_t)q->pid, "%s", name);
 }
 
+bool processes_parse(const uint8_t *data, size_t len, struct process_query *ret)
+{
+	if (len != sizeof(*ret))
+		return false;
+	memcpy(ret, data, len);
+	return ret->file < PROCESS_FILES && (ret->pid || ret->file == PROCESS_THREADS);
+}
+
+struct process_answer processes_read(const struct process_query *q, struct packer *ret)
+{
+	const struct proc_path path = path_of(q);
+	struct stat st = {};
+	int r = lstat(path.s, &st) < 0 ? -errno : 0;
+
+	if (r == 0 && q->wants_contents)
+		r = read_contents(q, path.s, ret);
+	return (struct process_answer){(uint32_t)-r, st.st_uid, st.st_gid,
+				       .time = (uint32_t)st.st_mtime};
+}
+
 bool processes_answer(const uint8_t *data, size_t len, struct packer *ret)
 {
-	struct process_answer a = {};
+	struct process_answer a = {.error = ENOENT};
 	struct process_query q;
-	struct proc_path path;
-	struct stat st = {};
-	int r = 0;
 
-	if (len != sizeof(q))
+	if (!processes_parse(data, len, &q))
 		return false;
-	memcpy(&q, data, len);
-	if (q.file >= PROCESS_FILES || (!q.pid && q.file != PROCESS_THREADS))
-		return false;
-	path = path_of(&q);
 	pack_raw(ret, &a, sizeof(a));
-	if (q.pid && is_hidden(&q, (pid_t)q.pid))
-		r = -ENOENT;
-	else if (lstat(path.s, &st) < 0)
-		r = -errno;
-	else if (q.wants_contents)
-		r = read_contents(&q, path.s, ret);
-	a = (struct process_answer){(uint32_t)-r, st.st_uid, st.st_gid, (uint32_t)st.st_mtime};
+	if (!q.pid || !is_hidden(&q, (pid_t)q.pid))
+		a = processes_read(&q, ret);
 	if (!ret->failed)
 		memcpy(ret->data, &a, sizeof(a));
 	return true;

@@ -81,6 +81,34 @@ moves() {
 }
 try "a job with files of /proc, which runs ps all the time, moves and is restored" moves
 
+# The worker's own figures are the measure. It has computed before its move, and has started a process with memory.
+accounts() {
+	gives 'True True True True True True python3' <<-SH
+		program worker /usr/bin/python3 <<<'import os, subprocess, sys, time
+		data = b"x" * (60 << 20)
+		while time.process_time() < 0.3: pass
+		if sys.argv[1:]: subprocess.run(sys.argv[0])
+		else: open("ready", "w").write(str(os.getpid())); subprocess.run(["await", "end"])'
+		program monitor /usr/bin/python3 <<<'import json, os, subprocess, sys
+		def read(pid, name): return open(f"/proc/{pid}/{name}").read()
+		def stat(pid): return [0, 0, 0] + read(pid, "stat").rpartition(")")[2].split()
+		def kib(pid, name, key): return int(read(pid, name).split(key)[1].split()[0])
+		worker = subprocess.Popen(sys.argv[1:]); pid = worker.pid; start = stat(pid)[22]
+		subprocess.run(["sh", "-c", "await ready; until [ -s ready ]; do sleep 0.02; done; await /proc/\$(cat ready)"])
+		subprocess.run(["await", "moved"]); inner = open("ready").read()
+		print(all(int(stat(p)[14]) + int(stat(p)[15]) >= 28 for p in (pid, inner)), stat(inner)[4] == str(pid),
+		    min(kib(p, *k) for p in (pid, inner) for k in (("status", "VmRSS:"), ("smaps_rollup", "Pss:"))) > 60 << 10,
+		    int(read(pid, "statm").split()[1]) > 60 << 8, stat(pid)[22] == start and stat(pid)[4] == str(os.getpid()),
+		    "0" in os.listdir(f"/proc/{pid}/fd"), os.readlink(f"/proc/{pid}/exe").split("/")[-1][:7])
+		open("end", "w"); worker.wait()'
+		mosix-run --spread --send worker --on n2 monitor worker outer & await ready
+		mosixctl migrate -q "\$(mosixctl ps --tree --json | python3 -c "import json, sys
+		print(*[job['job'] for job in json.load(sys.stdin)['jobs'] if job.get('parent')])")" n1
+		: >moved; wait \$!
+	SH
+}
+try "a job sees the true CPU time and memory of a process that has left it, and of its child" accounts
+
 stays() {
 	gives 'leave it has /proc open' <<-'SH'
 		mosix-run -n home sh -c "cd /proc; : >$PWD/a; await $PWD/go; cd $PWD; exec 3</proc; : >b; await end" & await a

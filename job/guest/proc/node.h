@@ -15,21 +15,21 @@
 enum node_kind {
 	NODE_FIXED,   /* a directory: /proc itself, or a mount point */
 	NODE_NAME,    /* a link for a name that is no number */
-	NODE_OWN,     /* a link for a process of the job */
+	NODE_OWN,     /* a link for a process of the job; with tid, for a name in a deputy's */
 	NODE_OF_HOME, /* the other fields are those of struct process_query */
 };
 
 union node {
 	uint64_t id;
 	struct {
-		uint64_t number : 22, tid : 22, file : 5, kind : 2;
+		uint64_t number : 22, tid : 22, file : 5, kind : 2, is_deputy : 1;
 		/* The kernel caches a link's text, so each lookup of home's gets a new ID. */
-		uint64_t version : 13;
+		uint64_t version : 12;
 	};
 };
 
 constexpr uint32_t NODE_NUMBER_MAX = (1 << 22) - 1;
-constexpr uint32_t NODE_VERSION_MAX = (1 << 13) - 1;
+constexpr uint32_t NODE_VERSION_MAX = (1 << 12) - 1;
 
 /* The start of a request, as the thread passes it to the guest's loop. */
 struct passed_request {

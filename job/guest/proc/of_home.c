@@ -17,9 +17,11 @@
 #include "common/number.h"
 #include "job/guest/event_loop.h"
 #include "job/guest/measure/lister.h"
+#include "job/guest/proc/accounts.h"
 #include "job/guest/proc/node.h"
 
 constexpr double REPEAT_SECONDS = 0.5;
+constexpr unsigned int REAL_TRIES = 4; /* a silent node must not hang ps */
 /* A look opens one file after the other, and ends. */
 constexpr double PAUSE_SECONDS_MAX = 2;
 constexpr double LOOK_SECONDS_MAX = 30;
@@ -33,6 +35,8 @@ struct open_file {
 struct waiting {
 	struct passed_request request;
 	ev_tstamp asked_at;
+	unsigned int real_tries; /* that are left, before it asks for the stand-in */
+	struct account real;
 	struct waiting *prev, *next;
 };
 
@@ -190,6 +194,7 @@ static void finish_waiting(struct waiting *w, struct process_answer a, struct un
 {
 	finish(&w->request, a, rest);
 	DL_DELETE(home.waiting, w);
+	free(w->real.text);
 	free(w);
 }
 
@@ -209,11 +214,49 @@ static void ask_home(struct waiting *w)
 		.file = is_top ? PROCESS_THREADS : n.file,
 		.wants_contents = h->opcode != FUSE_GETATTR && h->opcode != FUSE_ACCESS,
 		.deputy = home.copy->spec->pid,
+		.is_deputy = n.is_deputy,
 	};
 
+	query.wants_real = w->real_tries && query.wants_contents && !n.tid &&
+			   process_files[query.file].is_account;
+	w->real_tries -= query.wants_real;
 	daemon_ask_names(home.daemon, MOSIX__LOOKUP_KIND__LOOKUP_PROCESS, h->unique, &query,
 			 sizeof(query));
 	w->asked_at = ev_now(event_loop);
+}
+
+static char *copy_text(const struct unpacker *u)
+{
+	return strndup(u->len ? (const char *)u->data : "", u->len);
+}
+
+/* If the real process has ended, its stand-in answers alone. */
+static void take_real(struct waiting *w, struct process_answer a, struct unpacker *u)
+{
+	const union node n = {w->request.head.nodeid};
+
+	if (w->real.text)
+		return;
+	if (a.error != ENOENT && a.error != ESRCH && !accounts_are_merged(n.file)) {
+		finish_waiting(w, a, u);
+		return;
+	}
+	w->real = (struct account){a.error ? nullptr : copy_text(u), .has_parent = !n.is_deputy};
+	memcpy(w->real.earlier_ticks, a.earlier_ticks, sizeof(a.earlier_ticks));
+	w->real_tries = 0;
+	ask_home(w);
+}
+
+static void take_stand_in(struct waiting *w, struct process_answer a, struct unpacker *u)
+{
+	_cleanup_free_ char *text = w->real.text && !a.error ? copy_text(u) : nullptr;
+	struct packer p = {};
+
+	if (text)
+		accounts_merge((union node){w->request.head.nodeid}.file, text, &w->real, &p);
+	finish_waiting(w, a,
+		       text && !p.failed ? &(struct unpacker){.data = p.data, .len = p.len} : u);
+	free(p.data);
 }
 
 void of_home_on_reply(const Mosix__NameLookup *m)
@@ -225,7 +268,7 @@ void of_home_on_reply(const Mosix__NameLookup *m)
 	unpack_copy(&u, &a, sizeof(a));
 	DL_SEARCH_SCALAR(home.waiting, w, request.head.unique, m->serial);
 	if (w && !u.failed)
-		finish_waiting(w, a, &u);
+		(a.is_real ? take_real : take_stand_in)(w, a, &u);
 }
 
 static void on_repeat(struct ev_loop *loop, ev_timer *timer, int revents)
@@ -249,7 +292,8 @@ static uint32_t find_refusal(const struct passed_request *q)
 {
 	const union node n = {q->head.nodeid};
 
-	if (!node_sees_home(home.copy, &q->head) || (n.kind == NODE_OF_HOME && is_own(n.number)))
+	if (!node_sees_home(home.copy, &q->head) ||
+	    (n.kind == NODE_OF_HOME && !n.is_deputy && is_own(n.number)))
 		return ENOENT;
 	if (q->head.opcode == FUSE_ACCESS)
 		return q->access.mask & W_OK ? EACCES : 0;
@@ -286,7 +330,7 @@ static void take_request(const struct passed_request *q)
 	} else if ((error = find_refusal(q)) || !(w = malloc(sizeof(*w)))) {
 		(void)reply(q, error ? -(int)error : -ENOMEM, nullptr, 0);
 	} else {
-		w->request = *q;
+		*w = (struct waiting){*q, .real_tries = REAL_TRIES};
 		DL_APPEND(home.waiting, w);
 		ask_home(w);
 		if (!ev_is_active(&home.repeat))

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "ckpt/process/family_helpers.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/files/own_proc.h"
@@ -25,6 +26,7 @@ enum { HIDDEN_ID = FUSE_ROOT_ID + 1, SYS_ID };
 constexpr uint32_t TRANSFER_BYTES = 4096;
 constexpr size_t NAMES_MAX = 256;
 constexpr size_t NAME_BYTES = 40;
+constexpr uint32_t FAMILY_ENTRY_NSEC = 50'000'000; /* the process may become a deputy */
 constexpr mode_t DIRECTORY = S_IFDIR | 0555;
 
 static struct {
@@ -43,17 +45,21 @@ static struct {
 /* ------------------------------------------------------------------ the thread */
 
 struct link_text {
-	char s[sizeof(OWN_PROC_NAME) + NAME_BYTES];
+	char s[sizeof("../" OWN_PROC_NAME "/4194304/") + NAME_BYTES];
 };
 
 static struct link_text link_of(union node n)
 {
+	const unsigned int number = n.number;
 	struct link_text link;
 
-	if (n.kind == NODE_OWN)
-		snprintf(link.s, sizeof(link.s), OWN_PROC_NAME "/%u", (unsigned int)n.number);
+	if (n.kind == NODE_NAME)
+		snprintf(link.s, sizeof(link.s), OWN_PROC_NAME "/%s", served.names[number]);
+	else if (n.tid)
+		snprintf(link.s, sizeof(link.s), "../" OWN_PROC_NAME "/%u/%s", number,
+			 served.names[n.tid - 1]);
 	else
-		snprintf(link.s, sizeof(link.s), OWN_PROC_NAME "/%s", served.names[n.number]);
+		snprintf(link.s, sizeof(link.s), OWN_PROC_NAME "/%u", number);
 	return link;
 }
 
@@ -61,34 +67,44 @@ static struct link_text link_of(union node n)
 static int describe(union node n, struct fuse_attr *ret)
 {
 	const struct link_text link = n.kind == NODE_FIXED ? (struct link_text){} : link_of(n);
+	const char *hidden = strstr(link.s, OWN_PROC_NAME);
 	struct stat st;
 
-	if (fstatat(served.copy->proc, link.s + sizeof(OWN_PROC_NAME), &st,
+	if (fstatat(served.copy->proc, hidden ? hidden + sizeof(OWN_PROC_NAME) : "", &st,
 		    AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) < 0)
 		return -ENOENT;
 	*ret = node_describe(
 		n, n.kind == NODE_FIXED ? DIRECTORY : S_IFLNK | 0777,
-		(struct process_answer){0, st.st_uid, st.st_gid, (uint32_t)st.st_mtime});
+		(struct process_answer){0, st.st_uid, st.st_gid, .time = (uint32_t)st.st_mtime});
 	ret->size = strlen(link.s);
 	return 0;
+}
+
+/* Returns the place of @name in served.names, or -ENOENT if the kernel's /proc lacks its @path. */
+static int keep_name(const char *name, const char *path)
+{
+	size_t i = 0;
+
+	while (i < NAMES_MAX && *served.names[i] && strcmp(served.names[i], name) != 0)
+		i++;
+	if (i == NAMES_MAX || strlen(name) >= NAME_BYTES ||
+	    faccessat(served.copy->proc, path, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
+		return -ENOENT;
+	strlcpy(served.names[i], name, NAME_BYTES);
+	return (int)i;
 }
 
 /* Returns 0 if the kernel's /proc lacks the name. */
 static uint64_t find_name(const char *name)
 {
-	size_t i = 0;
+	int place;
 
 	if (strcmp(name, OWN_PROC_NAME) == 0)
 		return HIDDEN_ID;
 	if (strcmp(name, "sys") == 0)
 		return SYS_ID;
-	while (i < NAMES_MAX && *served.names[i] && strcmp(served.names[i], name) != 0)
-		i++;
-	if (i == NAMES_MAX || strlen(name) >= NAME_BYTES ||
-	    faccessat(served.copy->proc, name, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
-		return 0;
-	strlcpy(served.names[i], name, NAME_BYTES);
-	return (union node){.kind = NODE_NAME, .number = (uint8_t)i}.id;
+	place = keep_name(name, name);
+	return place < 0 ? 0 : (union node){.kind = NODE_NAME, .number = (uint8_t)place}.id;
 }
 
 static int64_t parse_pid(const char *name)
@@ -109,14 +125,35 @@ static int look_up_at_top(const struct fuse_in_header *h, const char *name,
 	ret->nodeid = n.id;
 	/* Once the job's process has ended, one of home may have its PID. */
 	ret->entry_valid = pid < 0 || node_is_in_block(spec, (uint32_t)pid) ? INT32_MAX : 1;
-	if (n.id && describe(n, &ret->attr) == 0)
+	if (!n.id || describe(n, &ret->attr) < 0) {
+		if (ret->entry_valid > 1 || !node_sees_home(served.copy, h))
+			return -ENOENT;
+	} else if (pid < 0 || !job_copy_may_spread(served.copy)) {
 		return 0;
-	if (ret->entry_valid > 1 || !node_sees_home(served.copy, h))
-		return -ENOENT;
+	} else if (family_helper_runs_deputy(job_copy_proc_path(served.copy, n.number, "exe")) &&
+		   node_sees_home(served.copy, h)) {
+		n.is_deputy = true; /* not cached, because it may yet execute the program itself */
+	} else {
+		ret->entry_valid = 0;
+		ret->entry_valid_nsec = FAMILY_ENTRY_NSEC;
+		return 0;
+	}
 	n.kind = NODE_OF_HOME;
 	*ret = (struct fuse_entry_out){
 		.nodeid = n.id, .attr = node_describe(n, DIRECTORY, (struct process_answer){})};
 	return 0;
+}
+
+/* All but the accounts are the deputy's own. */
+static int look_up_of_deputy(union node n, const char *name, struct fuse_entry_out *ret)
+{
+	const int place = keep_name(name, job_copy_proc_path(served.copy, n.number, name).s);
+
+	if (place < 0)
+		return place;
+	n = (union node){.kind = NODE_OWN, .number = n.number, .tid = (uint8_t)place + 1u};
+	*ret = (struct fuse_entry_out){.nodeid = n.id, .entry_valid = INT32_MAX};
+	return describe(n, &ret->attr);
 }
 
 static int look_up_of_home(union node n, const char *name, struct fuse_entry_out *ret)
@@ -132,6 +169,8 @@ static int look_up_of_home(union node n, const char *name, struct fuse_entry_out
 	} else {
 		while (file < PROCESS_FILES && strcmp(process_files[file].name, name) != 0)
 			file++;
+		if (n.is_deputy && (file == PROCESS_FILES || !process_files[file].is_account))
+			return look_up_of_deputy(n, name, ret);
 		if (file == PROCESS_FILES)
 			return -EACCES; /* if the process exists */
 		n.file = file & 0x1fu;

@@ -26,6 +26,9 @@ CHOICES = {"say": {"fd": [1, 1, 2], "size": SIZES}, "burst": {"size": SIZES[3:]}
 HELD = ["kill", "killpg", "setpgid", "open", "stat", "raw stat", "getdents", "fstatfs", "flock", "mmap", "affinity",
         "read", "lseek", "fsync", "ftruncate", "fcntl", "ioctl", "poll", "select", "epoll_ctl", "sendmsg", "getsockopt",
         "accept", "listen", "connect", "sendto", "bind", "shmget", "personality"]
+# A shim repeats the others, because their arguments show that they cannot wait (doc/tether.md, "Signals").
+UNREPEATED = ["read", "ioctl", "select", "sendmsg", "accept", "connect", "sendto"]
+REPEATED = [call for call in HELD if call not in UNREPEATED]
 # The channels of pairs.py.
 STREAMS = ["output", "errors", "pipe"]
 CHANGES = ["file", "append", "name", "unlock"]
@@ -89,6 +92,7 @@ TOPICS = {
         "probes.semaphore_count": {"workers": [1, 2]}, "probes.semaphore_kill": {"by": ["TERM", "KILL"]}}),
     # MOSIX causes no error of its own.
     "held": Topic(JOBS + SPREAD, probes={"probes.held_calls": {"calls": [HELD[i::3] for i in range(3)]}}),
+    "repeated": Topic(("away", "spread"), probes={"probes.held_calls": {"calls": [REPEATED[i::3] for i in range(3)]}}),
     "alarm": Topic(("away", "moved", "spread"), probes={"probes.alarm": {"by": ["poll", "poll", "select"]}}),
     "long-write": Topic(("moved", "spread"), probes={"probes.long_write": {"by": ["write", "writev", "raw"]}}),
     "terminal": Topic(("moved",), probes={"probes.terminal": {"state": ["open", "unopened", "stopped"]}}),

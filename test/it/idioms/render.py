@@ -26,7 +26,7 @@ STEPS = {
     "unlock": ("flock -u $lock; exec {{lock}}>&-", "fcntl.flock(lock, fcntl.LOCK_UN); lock.close()"),
     "pass": ("flock {0} true", "with open('{0}', 'a') as f: fcntl.flock(f, fcntl.LOCK_EX)"),
     "try": ('flock -n {0} true; echo "{1} lock $?"',
-            "say('{1} lock', subprocess.call(['flock', '-n', '{0}', 'true']))"),
+            "import subprocess; say('{1} lock', subprocess.call(['flock', '-n', '{0}', 'true']))"),
     "wait": ('wait ${0} 2>/dev/null; echo "{1} {0} ends with $?"', "say('{1} {0} ends with', wait({0}))"),
     "kill": ('{{ kill -{1} ${0}; wait ${0}; }} 2>/dev/null; echo "{2} {0} ends with $?"',
              "os.kill({0}, signal.SIG{1}); say('{2} {0} ends with', wait({0}))"),
@@ -76,7 +76,7 @@ take() { # WAY LOCK STRAND
     done
 }
 ''', "helpers.py": r'''
-import fcntl, os, select, signal, subprocess, sys, time
+import fcntl, os, select, signal, sys, time
 def say(*words): os.write(1, " ".join(map(str, words)).encode() + b"\n")
 def wait(pid): return os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1])
 def line(fd):
