@@ -170,8 +170,8 @@ nothing, and _doc/manual/silent-limits.md_ sums them up.
 [[ *If the job*
 :< *Then*
 |  Has processes that others look for
-:  Each has its PID, name, arguments and group at home, up to a tenth of a second after its start. Its parent, session,
-   state, CPU time and memory are not shown. While the job is at home, programs outside jobs also list it under a second
+:  Each has its PID, name, arguments and group at home, up to a tenth of a second after its start. Only your other jobs
+   see its true parent, state, CPU time and memory. While the job is at home, programs outside jobs also list it under a second
    number, so *pkill*(1) signals it twice.
 |  Looks for other processes
 :  It finds those of home, except kernel threads, but may not read their memory, environment or descriptors. With
