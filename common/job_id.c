@@ -40,6 +40,23 @@ int jobid_parse(const char *text, uint64_t *ret)
 	return 0;
 }
 
+constexpr uint64_t ID_SEQS = ID_FIRST / ID_HOMES;
+
+unsigned long long id_of_job(uint64_t job)
+{
+	return (jobid_seq(job) / ID_SEQS + 1) * ID_FIRST + jobid_home(job) * ID_SEQS +
+	       jobid_seq(job) % ID_SEQS;
+}
+
+uint64_t job_of_id(uint64_t id)
+{
+	const uint64_t home = (id < ID_FIRST ? id : id / ID_SEQS) % ID_HOMES;
+	const uint64_t seq =
+		id < ID_FIRST ? id / ID_HOMES : (id / ID_FIRST - 1) * ID_SEQS + id % ID_SEQS;
+
+	return home && seq && seq <= UINT32_MAX ? jobid_make((uint32_t)home, (uint32_t)seq) : 0;
+}
+
 bool jobid_from_group(const char *name, uint64_t *ret_job, uint32_t *ret_gen)
 {
 	uint32_t home, seq, gen;

@@ -51,6 +51,18 @@ struct jobid_text jobid_str(uint64_t job);
  */
 bool jobid_from_group(const char *name, uint64_t *ret_job, uint32_t *ret_gen);
 
+/*
+ * Slurm's clients need an integer whose last digits count, because scripts take ports from them. So
+ * job 2.17 has the *ID* 1'002'000'017: the millions of SEQ plus 1, HOME, and the rest of SEQ.
+ */
+constexpr uint32_t ID_HOMES = 1000;
+constexpr uint64_t ID_FIRST = 1'000'000'000;
+
+unsigned long long id_of_job(uint64_t job);
+/* Returns 0 if there is no such job. A smaller number is an ID of 0.9, which stored jobs have told.
+ */
+uint64_t job_of_id(uint64_t id);
+
 /* Parses "HOME.SEQ". Returns 0 or -EINVAL. */
 int jobid_parse(const char *text, uint64_t *ret);
 

@@ -11,7 +11,7 @@ mosix-rsh - run a shell command on another node, as a launcher for MPI
 # DESCRIPTION
 
 *mosix-rsh* joins the words of _COMMAND_, as *rsh* and *ssh* do, and runs them with _/bin/sh_ on
-_NODE_. The command has the caller's files, environment, directory and umask, but the host name and
+_NODE_. The command has the caller's files, environment, directory, limits and umask, but the host name and
 network of _NODE_. If *SHELL* names *csh* or *tcsh*,
 the command finds _/bin/sh_ there instead.
 
@@ -26,8 +26,8 @@ command runs in the part on _NODE_, with that part's CPUs, GPUs and scratch fold
 _NODE_ is the name, host name or address of one of the job's nodes. A command in a part can reach the other parts, but not
 the first node.
 
-*mosix-rsh* passes the three standard streams, and sends SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1
-and SIGUSR2 on to the command's process group. It ends when the shell and its output have ended.
+*mosix-rsh* passes the three standard streams, and sends SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1,
+SIGUSR2, SIGURG and SIGXCPU on to the command's process group. It ends when the shell and its output have ended.
 Daemons that the command has left run on until the job ends. If *mosix-rsh* is killed earlier, so
 are all processes of the command.
 
@@ -51,7 +51,8 @@ With *--nodes*, even *--nodes 1*, *OMP_NUM_THREADS* is 1 unless you have set it.
 # ENVIRONMENT
 
 *MOSIX_NODE_FILE*
-	A file that names the job's nodes, the first node first, with one line for each CPU.
+	A file that names the job's nodes, the first node first, with one line for each CPU. A job of *sbatch*
+	has one for each task.
 
 *MOSIX_RSH_NODES*, *MOSIX_RSH_KEY_FILE*
 	The addresses of the nodes, and a file with the job's key. Only the job can read that file.

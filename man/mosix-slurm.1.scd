@@ -24,8 +24,9 @@ differ from Slurm's; _doc/manual/slurm.md_ is an introduction.
 job or send mail, and refuses any other by name. *--account*, *--comment* and *--wckey* are labels,
 which MOSIX accepts and does not keep. There is one cluster with one partition, _mosix_.
 
-The job _HOME_._SEQ_ has the ID _SEQ_ × 1000 + _HOME_, so job 2.17 is 17002 on every node. Nodes above 999
-cannot submit. Task 3 of that job's array is 17002_3, and also has an ID of its own.
+Job 2.17 has the ID 1002000017 on every node, and *mosixctl* takes that too. The IDs of one home rise by one, and stay below
+2^31 for its first million jobs. Nodes above 999 cannot submit. Task 3 of that job's array is 1002000017_3, and also has an ID
+of its own.
 
 # SBATCH
 
@@ -43,10 +44,13 @@ A job with one task has its home's host name wherever it runs, also in
 if it has several tasks, GPUs, *--nodelist*, *--exclusive* or *--constraint=resident*. No job runs on a
 node that has joined the cluster after its submission.
 
+The first node of a job has home's _/tmp_. Each further node has an empty one, which is deleted when the job ends. But
+all share home's if the job's working directory lies in it.
+
 *--nodes*, *--ntasks*, *--ntasks-per-node*, *--cpus-per-task*
 	The tasks are spread evenly over the fewest nodes that can hold them, and each node gives the job
 	the same CPUs. If *--nodes* is a range, the job gets the minimum. *--cpus-per-task* also sets
-	*OMP_NUM_THREADS*, unless you have set it.
+	*OMP_NUM_THREADS*, unless you have set it. *mpirun* starts one rank for each task.
 
 *--nodelist*
 	The job gets no other nodes, so *--nodes* cannot ask for more.
@@ -83,9 +87,17 @@ the script *exec* it, or trap SIGTERM and *wait*.
 
 # SRUN
 
-Inside a job, *srun* runs a step on the job's nodes, and waits while other steps hold the CPUs. Only
-the first task gets standard input. A step has the memory, GPUs and time of its job. Outside of a job, *srun* waits
+Inside a job, *srun* runs a step on the job's nodes, and waits while other steps hold the CPUs. A step has the memory, GPUs and time of its job. Outside of a job, *srun* waits
 in the queue for a job of its own, which ends with it. *--pty* runs one task.
+
+Each task gets all of standard input. If that is a pipe, no task can be more than 64 MiB ahead of another. The tasks' lines stay
+whole up to 64 KiB, except with *--unbuffered*.
+
+A signal for *srun* reaches all processes of the step; SIGALRM only those on its own node. When a node's tasks have ended, their
+remaining processes are killed. After SIGTERM these have 30 seconds, and so have the tasks with *--kill-on-bad-exit*.
+
+*srun* reads *SLURM_EXPORT_ENV*, *\_KILL_BAD_EXIT*, *\_LABELIO*, *\_MPI_TYPE*, *\_OPEN_MODE*, *\_OVERCOMMIT*, *\_OVERLAP* and
+*\_UNBUFFEREDIO*, and *SRUN_CPUS_PER_TASK* and *SRUN_EXPORT_ENV*.
 
 *srun* has no PMI, so start programs with MPI by *mpirun*. It refuses a program in which it finds MPI, but
 cannot see one that a script starts. MPICH then fails, and Open MPI warns that it starts singletons.

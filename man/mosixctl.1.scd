@@ -22,8 +22,8 @@ mosixctl nodes              # the load of the cluster
 mosixctl drain n3 && ssh n3 reboot
 ```
 
-_JOB_ is a job's number, such as *1.17*, and works on any node. *1.17_5* is task 5 of that array. The process ID
-of the job's *mosix-run*(1), or of any of its processes on this node, works too, except for *moves*.
+_JOB_ is a job's number, such as *1.17*, and works on any node. *1.17_5* is task 5 of that array. Except for *moves*,
+an ID of *sbatch* works too. So does the process ID of the job's *mosix-run*(1), or of any of its processes on this node.
 _NODE_ is a number, name or address.
 
 Commands that take several jobs accept *--waiting*, *--name* and *--user* instead. These choose among the jobs

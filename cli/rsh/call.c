@@ -80,15 +80,18 @@ static struct chan *find_server(struct in_addr address, const struct rsh_secret 
 
 /* ------------------------------------------------------------------ the command */
 
-static int send_request(struct chan *c, const char *command, struct err *e)
+static int send_request(struct chan *c, char **argv, struct err *e)
 {
 	char directory[PATH_MAX];
-	const struct rsh_request request = {umask(0), directory, command, environ};
+	struct rsh_request request = {
+		.umask = umask(0), .directory = directory, .argv = argv, .environment = environ};
 	struct packer p = {0};
 	int r;
 
 	if (!getcwd(directory, sizeof(directory)))
 		return err_sys(e, -errno, "cannot find the current directory");
+	for (unsigned int i = 0; i < ARRAY_SIZE(request.limits); i++)
+		(void)getrlimit(i, &request.limits[i]);
 	rsh_request_pack(&p, &request);
 	r = p.failed ? -ENOMEM : chan_send(c, RSH_REQUEST, p.data, p.len, -1);
 	free(p.data);
@@ -98,7 +101,8 @@ static int send_request(struct chan *c, const char *command, struct err *e)
 /* Returns a signalfd. A signal that our caller ignores, as nohup does, stays ignored. */
 static int catch_signals(void)
 {
-	static const int passed[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+	static const int passed[] = {SIGHUP,  SIGINT,  SIGQUIT, SIGTERM,
+				     SIGUSR1, SIGUSR2, SIGURG,  SIGXCPU};
 	sigset_t set;
 
 	sigemptyset(&set);
@@ -139,7 +143,7 @@ static int await_end(struct chan *c, struct pump *p, int signals)
 	return status;
 }
 
-int call_part(struct in_addr address, const char *command, struct err *e)
+int call_part(struct in_addr address, char **argv, struct err *e)
 {
 	_cleanup_(chan_freep) struct chan *c = NULL;
 	_cleanup_(pump_freep) struct pump *p = NULL;
@@ -166,7 +170,7 @@ int call_part(struct in_addr address, const char *command, struct err *e)
 	signals = catch_signals();
 	if (r < 0 || !p || signals < 0)
 		return err_sys(e, r < 0 ? r : -errno, "cannot stand in for the command");
-	r = send_request(c, command, e);
+	r = send_request(c, argv, e);
 	if (r < 0)
 		return r;
 	r = await_end(c, p, signals);

@@ -7,7 +7,7 @@
 
 #include "common/err.h"
 
-/* Returns the wait status of the shell @command, or a negative errno with @e set. */
-int call_part(struct in_addr address, const char *command, struct err *e);
+/* Returns the wait status of the program @argv, or a negative errno with @e set. */
+int call_part(struct in_addr address, char **argv, struct err *e);
 
 #endif

@@ -17,8 +17,9 @@
 #include "common/version.h"
 
 #define USAGE "usage: mosix-rsh [-n] NODE COMMAND...\n"
-/* Those options of ssh that change nothing here, and -n. */
-#define OPTIONS "+46aACkKnqTvxXYc:F:i:o:p:"
+/* Those options of ssh that change nothing here, and -n. With -E, srun names a program and its
+ * arguments. */
+#define OPTIONS "+46aACEkKnqTvxXYc:F:i:o:p:"
 
 /* Joins the words with blanks, as ssh does. */
 static char *join(char **words)
@@ -51,7 +52,7 @@ static int mimic(int status)
 }
 
 /* Returns a wait status, or a negative errno with @e set. */
-static int run(const char *host, const char *command, struct err *e)
+static int run(const char *host, char **argv, struct err *e)
 {
 	const char *nodes = getenv("MOSIX_RSH_NODES");
 	struct in_addr address;
@@ -59,30 +60,32 @@ static int run(const char *host, const char *command, struct err *e)
 
 	if (!nodes) {
 		execl(MOSIX_BINDIR "/mosix-run", "mosix-run", "--resident", "--close-fds",
-		      "--wait-all", "--name", "rsh", "--node", host, "/bin/sh", "-c", "--", command,
-		      NULL);
+		      "--wait-all", "--name", "rsh", "--node", host, argv[0], argv[1], argv[2],
+		      argv[3], NULL);
 		return err_sys(e, -errno, "cannot run " MOSIX_BINDIR "/mosix-run");
 	}
 	r = job_nodes_find(nodes, host, &address, e);
 	if (r < 0)
 		return r;
 	if (r == 0) {
-		execl("/bin/sh", "/bin/sh", "-c", "--", command, NULL);
-		return err_sys(e, -errno, "cannot run /bin/sh");
+		execv(argv[0], argv);
+		return err_sys(e, -errno, "cannot run %s", argv[0]);
 	}
 	/* The socket must not take the place of a closed stream. */
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (fcntl(fd, F_GETFD) < 0)
 			(void)!open("/dev/null", O_RDONLY);
-	r = call_part(address, command, e);
+	r = call_part(address, argv, e);
 	return r < 0 ? err_wrap(e, r, "%.64s", host) : r;
 }
 
 int main(int argc, char **argv)
 {
 	_cleanup_free_ char *command = NULL;
+	char *words[5] = {(char *)"/bin/sh", (char *)"-c", (char *)"--"};
 	const char *shell = getenv("SHELL");
 	struct err e = {.text = "out of memory"};
+	bool has_shell = true;
 	int r;
 
 	if (argc > 1 && !strcmp(argv[1], "--help"))
@@ -92,20 +95,23 @@ int main(int argc, char **argv)
 	if (argc > 1 && !strcmp(argv[1], "--version"))
 		return puts("mosix-rsh " MOSIX_VERSION) < 0;
 	while ((r = getopt(argc, argv, OPTIONS)) != -1 && r != '?') {
+		has_shell &= r != 'E';
 		if (r != 'n')
 			continue;
 		fd_close(STDIN_FILENO);
 		(void)!open("/dev/null", O_RDONLY);
 	}
-	if (r == '?' || argc - optind < 2 || !*argv[optind]) {
+	if (r == '?' || argc - optind < 2 || !*argv[optind] ||
+	    (!has_shell && !getenv("MOSIX_RSH_NODES"))) {
 		fputs(USAGE, stderr);
 		return RSH_EXIT_FAILED;
 	}
 	/* Open MPI asks for $SHELL to learn which syntax we take. */
-	if (shell && fnmatch("*csh", shell, 0) == 0)
+	if (has_shell && shell && fnmatch("*csh", shell, 0) == 0)
 		(void)setenv("SHELL", "/bin/sh", true);
 	command = join(argv + optind + 1);
-	r = command ? run(argv[optind], command, &e) : -ENOMEM;
+	words[3] = command;
+	r = command ? run(argv[optind], has_shell ? words : argv + optind + 1, &e) : -ENOMEM;
 	if (r >= 0)
 		return mimic(r);
 	fprintf(stderr, "mosix-rsh: %s\n", text_make_safe(e.text));

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
@@ -35,6 +36,21 @@ static const char *const node_variables[] = {"CUDA_VISIBLE_DEVICES", "CUDA_DEVIC
 	_exit(RSH_EXIT_FAILED);
 }
 
+/* The part has the hard limits of its job, unless this node allows less. */
+static void take_limits(const struct rsh_request *r)
+{
+	for (unsigned int i = 0; i < ARRAY_SIZE(r->limits); i++) {
+		struct rlimit own;
+
+		if (getrlimit(i, &own) < 0)
+			continue;
+		own.rlim_max = MIN(own.rlim_max, r->limits[i].rlim_max);
+		own.rlim_cur = MIN(own.rlim_max, r->limits[i].rlim_cur);
+		if (setrlimit(i, &own) < 0)
+			fail("set", "the caller's limits");
+	}
+}
+
 [[noreturn]] static void become_shell(const struct rsh_request *r, const int fds[PUMP_STREAMS])
 {
 	const char *values[ARRAY_SIZE(node_variables)];
@@ -51,8 +67,9 @@ static const char *const node_variables[] = {"CUDA_VISIBLE_DEVICES", "CUDA_DEVIC
 	umask(r->umask);
 	if (chdir(r->directory) < 0)
 		fail("enter", r->directory);
-	execl("/bin/sh", "/bin/sh", "-c", "--", r->command, NULL);
-	fail("run", "/bin/sh");
+	take_limits(r);
+	execv(r->argv[0], r->argv);
+	fail("run", r->argv[0]);
 }
 
 /* Returns the shell's pid and our ends of its pipes, or a negative errno. */
@@ -149,7 +166,7 @@ void session_serve(struct chan *c)
 	    f.type != RSH_REQUEST || rsh_request_unpack(f.body, f.len, &request) < 0)
 		return;
 	shell = start_shell(&request, fds);
-	free(request.environment);
+	free(request.argv);
 	if (shell < 0)
 		return;
 	(void)signal(SIGPIPE, SIG_IGN);

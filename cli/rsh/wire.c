@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <netinet/tcp.h>
 
+#include "common/array.h"
 #include "common/cleanup.h"
 #include "common/fd.h"
 #include "common/net/cluster_key.h"
@@ -62,9 +63,19 @@ static void pack_string(struct packer *p, const char *text)
 
 void rsh_request_pack(struct packer *p, const struct rsh_request *r)
 {
+	uint32_t argc = 0;
+
+	while (r->argv[argc])
+		argc++;
 	pack_u32(p, r->umask);
+	pack_u32(p, argc);
+	for (size_t i = 0; i < ARRAY_SIZE(r->limits); i++) {
+		pack_u64(p, r->limits[i].rlim_cur);
+		pack_u64(p, r->limits[i].rlim_max);
+	}
 	pack_string(p, r->directory);
-	pack_string(p, r->command);
+	for (char **word = r->argv; *word; word++)
+		pack_string(p, *word);
 	for (char **variable = r->environment; *variable; variable++)
 		pack_string(p, *variable);
 }
@@ -78,19 +89,26 @@ int rsh_request_unpack(const uint8_t *body, size_t len, struct rsh_request *ret)
 {
 	struct unpacker u = {.data = body, .len = len};
 	struct rsh_request r = {.umask = unpack_u32(&u)};
+	const uint32_t argc = unpack_u32(&u);
 	size_t count = 0;
 
+	for (size_t i = 0; i < ARRAY_SIZE(r.limits); i++) {
+		r.limits[i].rlim_cur = unpack_u64(&u);
+		r.limits[i].rlim_max = unpack_u64(&u);
+	}
 	r.directory = unpack_string(&u);
-	r.command = unpack_string(&u);
 	if (u.failed || r.umask > 0777 || body[len - 1])
 		return -EPROTO;
 	for (size_t i = 0; i < u.len; i++)
 		count += !u.data[i];
-	r.environment = calloc(count + 1, sizeof(*r.environment));
-	if (!r.environment)
+	if (!argc || argc > count)
+		return -EPROTO;
+	r.argv = calloc(count + 2, sizeof(*r.argv));
+	if (!r.argv)
 		return -ENOMEM;
+	r.environment = r.argv + argc + 1;
 	for (size_t i = 0; i < count; i++)
-		r.environment[i] = unpack_string(&u);
+		r.argv[i + (i >= argc)] = unpack_string(&u);
 	*ret = r;
 	return 0;
 }

@@ -8,6 +8,7 @@
 #define MOSIX_CLI_RSH_WIRE_H
 
 #include <netinet/in.h>
+#include <sys/resource.h>
 
 #include "common/err.h"
 #include "common/net/channel.h"
@@ -34,8 +35,9 @@ struct rsh_secret {
 
 struct rsh_request {
 	uint32_t umask;
-	const char *directory, *command;
-	char **environment;
+	struct rlimit limits[RLIM_NLIMITS];
+	const char *directory;
+	char **argv, **environment;
 };
 
 /* Derives @ret from the job's key. Returns 0, or a negative errno with @e set. */
@@ -48,7 +50,7 @@ int rsh_chan_new(struct chan **ret, int fd, bool is_server, const struct rsh_sec
 		 struct in_addr address);
 
 void rsh_request_pack(struct packer *p, const struct rsh_request *r);
-/* The strings stay in @body, and the caller frees ret->environment. Returns -EPROTO or -ENOMEM. */
+/* The strings stay in @body, and the caller frees ret->argv. Returns -EPROTO or -ENOMEM. */
 int rsh_request_unpack(const uint8_t *body, size_t len, struct rsh_request *ret);
 
 #endif

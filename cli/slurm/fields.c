@@ -21,7 +21,7 @@
 enum { EXIT_CODE = 1, ELAPSED_RAW, MAX_RSS, TOTAL_CPU };
 
 static const struct field fields[] = {
-	{"JobID", "JOBID", -12, 'i'},
+	{"JobID", "JOBID", -18, 'i'},
 	{"JobIDRaw", "JOBID", -12, 'A'},
 	{"JobName", "NAME", 10, 'j'},
 	{"Name", "NAME", 10, 'j'},

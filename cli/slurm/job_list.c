@@ -71,7 +71,8 @@ struct id_range *id_ranges_parse(const char *list, size_t *ret_count)
 			ranges[count++] = r;
 		}
 		if (!is_valid || !strchr(", ", *p))
-			fail("Invalid job id %.*s; IDs look like 17001 or 17001_3, and steps have "
+			fail("Invalid job id %.*s; IDs look like 1001000017 or 1001000017_3, and "
+			     "steps have "
 			     "none",
 			     (int)strcspn(word, ", "), word);
 	}

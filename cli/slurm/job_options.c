@@ -153,6 +153,26 @@ void job_options_read_variables(struct job_options *o, const struct job_options 
 	override(o, values);
 }
 
+void job_options_read_step_variables(struct job_options *o)
+{
+	char *values[JOB_OPTION_COUNT] = {
+		[JOB_CPUS_PER_TASK] = getenv("SRUN_CPUS_PER_TASK"),
+		[JOB_EXPORT] = getenv("SRUN_EXPORT_ENV") ? getenv("SRUN_EXPORT_ENV")
+							 : getenv("SLURM_EXPORT_ENV"),
+		[JOB_KILL_ON_BAD_EXIT] = getenv("SLURM_KILL_BAD_EXIT"),
+		[JOB_LABEL] = flag_variable("SLURM_LABELIO"),
+		[JOB_MPI] = getenv("SLURM_MPI_TYPE"),
+		[JOB_OPEN_MODE] = getenv("SLURM_OPEN_MODE"),
+		[JOB_OVERCOMMIT] = flag_variable("SLURM_OVERCOMMIT"),
+		[JOB_OVERLAP] = flag_variable("SLURM_OVERLAP"),
+		[JOB_UNBUFFERED] = flag_variable("SLURM_UNBUFFEREDIO"),
+	};
+
+	if (variable_number("SLURM_WAIT"))
+		fail("MOSIX does not have --wait, so unset SLURM_WAIT; try --kill-on-bad-exit");
+	override(o, values);
+}
+
 void job_options_check(const struct job_options *o)
 {
 	static const enum job_option files[] = {JOB_INPUT, JOB_OUTPUT, JOB_ERROR};

@@ -72,6 +72,8 @@ struct job_options {
 int job_options_read(struct job_options *o, int argc, char **argv, const char *where);
 /* Likewise reads SBATCH_PARTITION and its kin. @typed has the options that will follow. */
 void job_options_read_variables(struct job_options *o, const struct job_options *typed);
+/* Likewise reads SLURM_OVERLAP and its kin, for srun. */
+void job_options_read_step_variables(struct job_options *o);
 /* Refuses two kinds of --mem, and a name that is no file's. */
 void job_options_check(const struct job_options *o);
 /* Names each option that has no effect. */

@@ -387,10 +387,9 @@ static void set_variables(const struct job_options *o, const struct shape *s, co
 	}
 	if (queue.gpus)
 		set_variable("SLURM_GPUS_ON_NODE", "%u", queue.gpus);
-	set_variable(
-		"SLURM_TASKS_PER_NODE", "%s",
-		tasks_per_node_text(has_tasks ? s->tasks : queue.cpus / s->task_cpus * s->nodes,
-				    s->nodes));
+	queue.has_tasks = true;
+	queue.tasks = has_tasks ? s->tasks : MIN(queue.cpus / s->task_cpus * s->nodes, UINT16_MAX);
+	set_variable("SLURM_TASKS_PER_NODE", "%s", tasks_per_node_text(queue.tasks, s->nodes));
 	set_variable("SLURM_JOB_CPUS_PER_NODE", "%s",
 		     tasks_per_node_text(queue.cpus * s->nodes, s->nodes));
 	set_variable("SLURM_CPUS_ON_NODE", "%u", queue.cpus);

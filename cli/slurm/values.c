@@ -15,10 +15,7 @@ uint64_t id_take(const char **text)
 {
 	uint64_t id;
 
-	if (!number_take(text, 10, &id) || id < ID_HOMES || id / ID_HOMES > UINT32_MAX ||
-	    id % ID_HOMES == 0)
-		return 0;
-	return jobid_make((uint32_t)(id % ID_HOMES), (uint32_t)(id / ID_HOMES));
+	return number_take(text, 10, &id) ? job_of_id(id) : 0;
 }
 
 bool range_take(const char **text, uint32_t *ret_first, uint32_t *ret_last)

@@ -9,13 +9,6 @@
 #include "common/job_id.h"
 
 #define HOSTS_MAX 65536
-#define ID_HOMES 1000u
-
-/* Slurm's clients need an integer, so job HOME.SEQ has the ID SEQ * ID_HOMES + HOME. */
-static inline unsigned long long id_of_job(uint64_t job)
-{
-	return (unsigned long long)jobid_seq(job) * ID_HOMES + jobid_home(job);
-}
 
 /* Reads the ID with which *@text begins, and advances *@text. Returns its job, or 0. */
 uint64_t id_take(const char **text);

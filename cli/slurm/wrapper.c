@@ -107,15 +107,24 @@ static void make_parents(const char *name)
 		(void)mkdir(text_of("%.*s", (int)(slash - name), name), 0777);
 }
 
-static void redirect(int target, const char *name, int flags)
+int job_file_open(const char *name, int flags)
 {
-	int fd = open(name, flags | O_NOCTTY, 0666);
+	int fd = open(name, flags | O_NOCTTY | O_CLOEXEC, 0666);
 
 	if (fd < 0 && errno == ENOENT && (flags & O_CREAT)) {
 		make_parents(name);
-		fd = open(name, flags | O_NOCTTY, 0666);
+		fd = open(name, flags | O_NOCTTY | O_CLOEXEC, 0666);
 	}
-	if (fd < 0 || dup2(fd, target) < 0)
+	if (fd < 0)
+		fail("cannot open %s: %s", name, strerror(errno));
+	return fd;
+}
+
+static void redirect(int target, const char *name, int flags)
+{
+	const int fd = job_file_open(name, flags);
+
+	if (dup2(fd, target) < 0 || fd_set_cloexec(target, false) < 0)
 		fail("cannot open %s: %s", name, strerror(errno));
 	if (fd != target)
 		close(fd);

@@ -33,6 +33,8 @@ int wrapper_main(int argc, char **argv);
 /* Describes the job in which we run. */
 struct name_facts job_facts(void);
 char *job_file_name(const char *pattern, const struct name_facts *facts);
+/* With O_CREAT, this also makes the directories. */
+int job_file_open(const char *name, int flags);
 /* Puts the files on the standard descriptors. Without an error file, errors join the output. */
 void job_files_redirect(const struct job_files *files, const struct name_facts *facts);
 /* Makes the folder that TMPDIR names, or sets TMPDIR to /tmp. Scripts rely on `cd $TMPDIR`. */

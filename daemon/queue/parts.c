@@ -10,6 +10,7 @@
 
 #include "common/cleanup.h"
 #include "common/fail_point.h"
+#include "common/files/mount_point.h"
 #include "common/job_id.h"
 #include "common/log.h"
 #include "common/mfs/lost_writes.h"
@@ -375,6 +376,14 @@ static Mosix__JobSpec inherit(const Mosix__JobSpec *from)
 	return s;
 }
 
+/* Slurm's scripts stage each node's data in /tmp. One that works there needs home's. */
+static bool has_own_tmp(const Mosix__JobSpec *job)
+{
+	_cleanup_free_ char *cwd = strndup((const char *)job->cwd.data, job->cwd.len);
+
+	return job->queue->tasks && cwd && !path_is_within(cwd, "/tmp");
+}
+
 static Mosix__JobStart *make_request(const struct waiting_job *w)
 {
 	static const char program[] = LIBEXECDIR "/mosix-rshd";
@@ -389,6 +398,8 @@ static Mosix__JobStart *make_request(const struct waiting_job *w)
 	if (!own)
 		return NULL;
 	s = inherit(own->spec);
+	if (has_own_tmp(own->spec))
+		s.has_scratch_is_tmp = s.scratch_is_tmp = s.scratch = true;
 	s.has_detach = s.has_resident = s.has_lock = s.has_user_placed = s.has_cwd = true;
 	s.detach = s.resident = s.lock = s.user_placed = true;
 	s.cwd = (ProtobufCBinaryData){1, (uint8_t *)"/"};

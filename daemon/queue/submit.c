@@ -62,7 +62,8 @@ static bool has_valid_shape(const Mosix__JobStart *m)
 		return false;
 	if (q->nodes > 1 && (q->nodes > NEED_NODES_MAX || s->home_only || (m->node && *m->node)))
 		return false;
-	return q->gpus <= CARDS_MAX && !(q->gpu_model && strlen(q->gpu_model) >= NEED_MODEL_SIZE) &&
+	return q->gpus <= CARDS_MAX && q->tasks <= UINT16_MAX &&
+	       !(q->gpu_model && strlen(q->gpu_model) >= NEED_MODEL_SIZE) &&
 	       q->n_after_any <= q->n_after && (!q->may_requeue || (s->detach && !s->restore_file));
 }
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/array.h"
 #include "common/cleanup.h"
@@ -140,7 +141,7 @@ static int set_key(Mosix__JobSpec *s, const char *key)
 int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 {
 	if (variables_set(s) < 0 || set(s, "MOSIX_RSH_ADDRESS=", inet_ntoa(n->addr)) < 0 ||
-	    (s->scratch && set(s, "TMPDIR=", CONF_SCRATCH_IN_JOB) < 0))
+	    (s->scratch && !s->scratch_is_tmp && set(s, "TMPDIR=", CONF_SCRATCH_IN_JOB) < 0))
 		return -ENOMEM;
 	return set_key(s, key);
 }
@@ -149,7 +150,7 @@ int variables_set_part(Mosix__JobSpec *s, const struct node *n, const char *key)
 
 #define LAUNCHER MOSIX_BINDIR "/mosix-rsh"
 
-enum scope { FOR_ALL, FOR_ONE_CPU, FOR_ONE_NODE, FOR_PARTS, FOR_CSH };
+enum scope { FOR_ALL, FOR_ONE_SLOT, FOR_ONE_NODE, FOR_PARTS, FOR_CSH };
 
 /*
  * OMPI_MCA is for Open MPI 4, PRTE_MCA for 5, and HYDRA for MPICH. A row applies only if the job
@@ -163,7 +164,7 @@ static const struct {
 	 {"OMPI_MCA_orte_default_hostfile=" CONF_NODE_FILE,
 	  "PRTE_MCA_prte_default_hostfile=" CONF_NODE_FILE}},
 	/* Open MPI would fill all cores of a node that has only one line in that file. */
-	{FOR_ONE_CPU, {"OMPI_MCA_orte_set_default_slots=1", "PRTE_MCA_prte_set_default_slots=1"}},
+	{FOR_ONE_SLOT, {"OMPI_MCA_orte_set_default_slots=1", "PRTE_MCA_prte_set_default_slots=1"}},
 	{FOR_ALL, {"HYDRA_HOST_FILE=" CONF_NODE_FILE}},
 	/* Jobs share their nodes, and each would pin its ranks to the first cores. */
 	{FOR_ALL,
@@ -187,6 +188,14 @@ static const struct {
 	{FOR_CSH, {"OMPI_MCA_plm_rsh_assume_same_shell=0", "PRTE_MCA_plm_ssh_assume_same_shell=0"}},
 };
 
+/* Returns how many ranks lie on the node with this index. */
+static uint32_t count_slots(const Mosix__QueueOptions *q, size_t node)
+{
+	const uint32_t nodes = MAX(1, q->nodes);
+
+	return q->tasks ? q->tasks / nodes + (node < q->tasks % nodes) : q->cpus;
+}
+
 static bool is_in_scope(const Mosix__JobSpec *s, enum scope scope)
 {
 	const ProtobufCBinaryData *shell = find(s, "SHELL=", strlen("SHELL="));
@@ -194,8 +203,8 @@ static bool is_in_scope(const Mosix__JobSpec *s, enum scope scope)
 	if (scope == FOR_CSH)
 		return s->queue->nodes > 1 && shell &&
 		       !memcmp(shell->data + shell->len - 3, "csh", 3);
-	if (scope == FOR_ONE_CPU)
-		return s->queue->cpus == 1;
+	if (scope == FOR_ONE_SLOT)
+		return count_slots(s->queue, MAX(1, s->queue->nodes) - 1) == 1;
 	return scope == FOR_ALL || scope == (s->queue->nodes > 1 ? FOR_PARTS : FOR_ONE_NODE);
 }
 
@@ -242,7 +251,7 @@ static const char *host_of(const struct node *n)
 	return name ? name : inet_ntoa(n->addr);
 }
 
-/* Has a line for each CPU, which all MPIs understand. A job with one node may move. */
+/* Has a line for each rank, which all MPIs understand. A job with one node may move. */
 static int set_node_file(Mosix__JobSpec *s, const struct node *const *nodes, size_t count)
 {
 	size_t size;
@@ -251,7 +260,7 @@ static int set_node_file(Mosix__JobSpec *s, const struct node *const *nodes, siz
 	free(steal_ptr(s->node_file));
 	f = open_memstream(&s->node_file, &size);
 	for (size_t i = 0; f && i < count; i++)
-		for (uint32_t cpu = 0; cpu < s->queue->cpus; cpu++)
+		for (uint32_t slot = 0; slot < count_slots(s->queue, i); slot++)
 			fprintf(f, "%s\n", count > 1 ? host_of(nodes[i]) : "localhost");
 	return f && fclose(f) == 0 ? set(s, "MOSIX_NODE_FILE=", CONF_NODE_FILE) : -ENOMEM;
 }

@@ -648,9 +648,11 @@ static bool fit_to_task(Mosix__JobSpec *s, const struct waiting_job *w)
 
 bool waiting_adapt(const struct waiting_job *w, Mosix__JobSpec *s)
 {
-	const Mosix__QueueOptions options = waiting_options(w);
+	Mosix__QueueOptions options = waiting_options(w);
 	const Mosix__WaitingJob *m = w->record;
 
+	options.has_tasks = s->queue && s->queue->has_tasks;
+	options.tasks = options.has_tasks ? s->queue->tasks : 0;
 	s->has_time_limit = m->time_limit != 0;
 	s->time_limit = m->time_limit;
 	if (need_of_spec(s).memory_mib != m->memory_mib) {

@@ -604,7 +604,9 @@ static int add_scratch(struct container *c, const struct container_trees *t, str
 	r = mkdir_p(CONTAINER_DIR "/ext" CONF_SCRATCH_IN_JOB, 0755);
 	if (r < 0)
 		return err_sys(e, r, "cannot create " CONF_SCRATCH_IN_JOB " for the job");
-	return build_bind(c, "scratch", t->scratch, CONF_SCRATCH_IN_JOB, false, e);
+	r = build_bind(c, "scratch", t->scratch, CONF_SCRATCH_IN_JOB, false, e);
+	return r >= 0 && t->scratch_is_tmp ? build_bind(c, "scratch", t->scratch, "/tmp", false, e)
+					   : r;
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)

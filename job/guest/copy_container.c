@@ -47,6 +47,7 @@ static int build(struct container *ret, const struct job_copy *c, const Mosix__G
 		.nsswitch = spec->nsswitch,
 		.nsswitch_path = spec->nsswitch_path,
 		.scratch = a->scratch,
+		.scratch_is_tmp = spec->scratch_is_tmp,
 		.rules = spec->mount_rules,
 		.rule_count = spec->n_mount_rules,
 		.shares_run =

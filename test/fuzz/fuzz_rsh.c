@@ -14,6 +14,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rsh_request_pack(&p, &r);
 	fuzz_check(p.len == size && !memcmp(p.data, data, size));
 	free(p.data);
-	free(r.environment);
+	free(r.argv);
 	return 0;
 }

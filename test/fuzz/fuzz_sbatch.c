@@ -18,7 +18,7 @@ static void read_value(FILE *sink, const char *word)
 	const char *rest = word;
 	const uint64_t job = id_take(&rest);
 
-	fuzz_check(!job || id_of_job(job) == strtoull(word, NULL, 10));
+	fuzz_check(!job || job_of_id(id_of_job(job)) == job);
 	fuzz_check(time_limit_parse(word) == -1 || time_limit_parse(word) % 60 == 0);
 	fuzz_check(signal_parse(word) <= SIGRTMAX);
 	(void)moment_parse(word, 1800000000, MOMENT_SLURM);

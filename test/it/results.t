@@ -200,7 +200,7 @@ many_tasks() {
 	lab sh n1 systemctl restart mosixd
 	shows "${id}_[1,1501,3000]" squeue -ho %i -j "$id"
 	here touch go
-	says 143 '2997 of its 3000 tasks' mosixctl wait "1.$((id / 1000))"
+	says 143 '2997 of its 3000 tasks' mosixctl wait "$id"
 	assert_eq "$(here sort -n ran | xargs)" '1 1501 3000'
 }
 step "scancel ends thousands of an array's tasks" many_tasks

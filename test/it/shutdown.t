@@ -157,7 +157,7 @@ resident() {
 	assert_status 125 here timeout 10 mosixctl wait "$job"
 	assert_match "$(here mosixctl explain "$job" | xargs -0)" 'node has shut down'
 	boot n2
-	here timeout 60 mosixctl wait -q "1.$((id / 1000))"
+	here timeout 60 mosixctl wait -q "$id"
 	assert_eq "$(here sh -c 'wc -l <starts')" 2 starts
 }
 try "a job that can do neither gets SIGTERM and counts as lost, and one of sbatch starts again" resident

@@ -9,7 +9,6 @@ lab_need 2
 step() { try "$1" afresh_and "$2"; }
 slurm() { here env PATH=/usr/lib/mosix/slurm:/usr/bin "$@"; }
 sbatch() { slurm sbatch --parsable "$@"; }
-job_of() { echo "$(($1 % 1000)).$(($1 / 1000))"; }
 shows() { assert_eq "$(slurm "${@:2}" | xargs)" "$1"; } # TEXT COMMAND...
 has_state() { shows "$2" sacct -nPj "$1" -o State,ExitCode; }
 refuses() { # PATTERN COMMAND...
@@ -31,8 +30,8 @@ script_moves() {
 	id=$(slurm sbatch -J fit fit 'a b' | sed -n 's/^Submitted batch job //p')
 	here sh -c 'echo exit 9 >fit'
 	wait_for 20 here test -e began
-	[ "$(node_of "$(job_of "$id")")" = n1 ] || to=n1
-	here mosixctl migrate "$(job_of "$id")" $to
+	[ "$(node_of "1.$((id % 1000000))")" = n1 ] || to=n1
+	here mosixctl migrate "$id" $to
 	assert_eq "$(lab sh -u alice n2 /usr/lib/mosix/slurm/squeue -h -o '%i %j %t %N')" "$id fit R $to"
 	assert_eq "$(user=bob slurm squeue -h)" ""
 	here touch go
@@ -53,11 +52,11 @@ clients_commands() {
 	assert_match "$(slurm sacct -o JobID,State,NodeList --parsable2 -j "$id" -j 999999001 | xargs)" \
 		"^JobID.State.NodeList ${id}_0.COMPLETED.n. ${id}_1.RUNNING.n. ${id}_.2,4%1..PENDING.None assigned ${id}_3.CANCELLED"
 	shows "${id}_1 RUNNING" sacct -X --noheader --format=jobid,state%20 --job "${id}_1"
-	shows "${id}_1 R" squeue --noheader --format='%i %t' --job "$((id + 2000))"
+	shows "${id}_1 R" squeue --noheader --format='%i %t' --job "$((id + 2))"
 	refuses 'cannot go back into the queue' scontrol requeue "${id}_1"
 	slurm scancel --name "$name"
 	wait_for 20 shows "" squeue -h
-	shows "$((id + 1000))|COMPLETED $(seq -f '%.0f|CANCELLED' $((id + 2000)) 1000 $((id + 5000)) | xargs)" \
+	shows "$((id + 1))|COMPLETED $(seq -f '%.0f|CANCELLED' $((id + 2)) $((id + 5)) | xargs)" \
 		sacct -X --parsable2 --clusters all --noheader --format=JobIdRaw,State --starttime now-1hour --endtime now \
 		--name "$name" -j "$id"
 	shows "${id}_4|CANCELLED" squeue --format='%i|%T' --states=all --noheader --name "$name" -j "${id}_4"
@@ -142,6 +141,62 @@ two_nodes() {
 }
 step "srun waits for two nodes, and runs a task on each" two_nodes
 
+# batch OPTION...: runs the bash script on standard input, and prints its output
+batch() { { echo '#!/bin/bash'; cat; } | sbatch -W -o log "$@" >/dev/null; here cat log; }
+
+ids() {
+	local first
+	first=$(sbatch -W --wrap true)
+	assert_eq "$(sbatch --wrap true)" $((first + 1))
+	shows "$first" sacct -nPj "$((first % 1000000))001" -o JobID
+}
+step "IDs rise by one, and an ID of release 0.9 still names its job" ids
+
+copies_of_caller() {
+	assert_eq "$(batch -N 2 -n 3 <<-'EOF'
+		module() { echo loaded; }; export -f module; ulimit -Ss 4321
+		printf '#!/bin/bash\necho $(module) $(ulimit -s) ${PMI_SIZE:-alone}\n' >near; chmod +x near
+		srun near | uniq -c | xargs
+		uniq -c "$MOSIX_NODE_FILE" | awk '{ print $1 }' | xargs
+		srun -n 2 sh -c 'echo $SLURM_NODEID >/tmp/$SLURM_JOB_ID'; srun -n 2 cat /tmp/$SLURM_JOB_ID | sort | xargs
+		rm /tmp/$SLURM_JOB_ID
+	EOF
+	)" $'3 loaded 4321 alone\n2 1\n0 1'
+}
+step "tasks have their caller's functions and limits, mpirun their layout, and each node its /tmp" copies_of_caller
+
+step_streams() {
+	assert_eq "$(batch -N 2 -n 4 <<-'EOF'
+		seq 200000 >numbers
+		for way in 'srun md5sum <numbers' 'cat numbers | srun md5sum'; do eval "$way" | grep -cxF "$(md5sum <numbers)"; done
+		srun sh -c '[ $SLURM_PROCID != 3 ] && exec sh -c "until [ -e read ]; do sleep 0.05; done"; wc -l; : >read' <numbers
+		srun perl -e 'print "$ENV{SLURM_PROCID} $_ end\n" for 1 .. 20000' | grep -cE '^[0-3] [0-9]+ end$'
+		srun -l -o labelled printf x; sort labelled | xargs
+		srun yes 2>/dev/null | head -n 1
+		srun echo lost 2>/dev/null >/dev/full || echo fails
+		srun -n 1 echo kept > >(sleep 0.2; cat >late); until [ -s late ]; do sleep 0.05; done
+	EOF
+	)" $'4\n4\n200000\n80000\n0: x 1: x 2: x 3: x\ny\nfails'
+}
+step "each task gets all input, and no line of output is torn or lost" step_streams
+
+step_processes() {
+	assert_eq "$(batch -N 2 -n 2 <<-'EOF'
+		soon() { for _ in {1..400}; do eval "$1" && return; sleep 0.05; done; echo "never: $1"; }
+		count() { compgen -G "$1.*" | wc -l; }
+		free() { soon "flock -n $1.0 true && flock -n $1.1 true"; }
+		srun sh -c 'exec 9>left.$SLURM_PROCID; flock 9; setsid sleep 1000 &'; free left
+		srun sh -c 'trap : USR1; sh -c "trap \": >saved.$SLURM_PROCID; exit 0\" USR1; : >up.$SLURM_PROCID; sleep 1000 & wait"' &
+		soon '[ $(count up) = 2 ]'; kill -USR1 $!; wait $!; count saved
+		srun sh -c 'flock killed.$SLURM_PROCID sh -c ": >held.$SLURM_PROCID; sleep 1000"; exit' &
+		soon '[ $(count held) = 2 ]'
+		SLURM_OVERLAP=1 SLURM_KILL_BAD_EXIT=1 srun sh -c '[ $SLURM_PROCID = 0 ] || exit 3; sleep 1000' 2>/dev/null; echo $?
+		{ kill -KILL $!; wait; } 2>/dev/null; free killed
+	EOF
+	)" $'2\n143'
+}
+step "a step's signals and its end reach all its processes, and srun obeys its variables" step_processes
+
 step_options() {
 	shows 0 srun -x n1 -K1 printenv SLURM_PROCID
 	shows 0 srun -N 2 -n 1 printenv SLURM_PROCID
@@ -157,7 +212,7 @@ output_files() {
 	shows "old 7" cat log
 	id=$(sbatch -W -o logs/%j/out --wrap 'echo made')
 	shows made cat "logs/$id/out"
-	assert_match "$(fails here mosixctl logs "$(job_of "$id")" 2>&1)" 'sbatch .*--output'
+	assert_match "$(fails here mosixctl logs "$id" 2>&1)" 'sbatch .*--output'
 }
 step "a job obeys sbatch's variables, and makes the directories of its output" output_files
 

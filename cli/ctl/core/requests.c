@@ -78,14 +78,16 @@ int ctl_ask_jobs(struct ctl *ctl, const Mosix__Request *q, Mosix__Reply **ret)
 
 int ctl_parse_job(const char *text, Mosix__Request *q)
 {
+	const uint64_t id = number_after(text, "", 10);
 	int64_t pid;
 
-	if (strchr(text, '.')) {
+	if (strchr(text, '.') || id >= ID_FIRST) {
 		_cleanup_free_ char *job = strndup(text, strcspn(text, "_"));
 		const char *mark = strchr(text, '_');
 		const int64_t index = mark ? number_parse(mark + 1, 0, UINT32_MAX) : 0;
 
-		if (!job || jobid_parse(job, &q->job) < 0 || index < 0)
+		q->job = job && number_parse(job, ID_FIRST, INT64_MAX) > 0 ? job_of_id(id) : 0;
+		if (!job || (!q->job && jobid_parse(job, &q->job) < 0) || index < 0)
 			return ctl_usage("'%s' is not a job number; write HOME.NUMBER, like 1.17",
 					 text);
 		q->has_task_index = mark != NULL;

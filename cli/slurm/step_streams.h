@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Gives each of several children all of our standard input, and passes their output on in whole
+ * lines. The caller must block SIGPIPE.
+ */
+#ifndef MOSIX_CLI_SLURM_STEP_STREAMS_H
+#define MOSIX_CLI_SLURM_STEP_STREAMS_H
+
+#include <stddef.h>
+
+struct step_streams;
+
+struct step_streams *step_streams_new(size_t children);
+/* These two return the descriptor that the child is to get. The caller closes it after its fork. */
+int step_streams_add_input(struct step_streams *s);
+/* @label precedes each line, and may be NULL. */
+int step_streams_add_output(struct step_streams *s, int target, const char *label);
+/* Closes our ends, in a child that executes no program. */
+void step_streams_close(struct step_streams *s);
+
+/* Moves what it can within @timeout_ms. Returns true if @other_fd is readable. */
+bool step_streams_serve(struct step_streams *s, int other_fd, int timeout_ms);
+/* Passes on the output that waits. With @is_last, that includes unfinished lines. */
+void step_streams_drain(struct step_streams *s, bool is_last);
+/* True if it has lost input or output, and has said so. */
+bool step_streams_have_failed(const struct step_streams *s);
+
+#endif
