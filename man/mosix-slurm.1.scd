@@ -45,7 +45,7 @@ if it has several tasks, GPUs, *--nodelist*, *--exclusive* or *--constraint=resi
 node that has joined the cluster after its submission.
 
 The first node of a job has home's _/tmp_. Each further node has an empty one, which is deleted when the job ends. But
-all share home's if the job's working directory lies in it.
+all share home's if the job's working directory lies in it. The files of *srun --input*, *--output* and *--error* are always home's.
 
 *--nodes*, *--ntasks*, *--ntasks-per-node*, *--cpus-per-task*
 	The tasks are spread evenly over the fewest nodes that can hold them, and each node gives the job
@@ -91,10 +91,11 @@ Inside a job, *srun* runs a step on the job's nodes, and waits while other steps
 in the queue for a job of its own, which ends with it. *--pty* runs one task.
 
 Each task gets all of standard input. If that is a pipe, no task can be more than 64 MiB ahead of another. The tasks' lines stay
-whole up to 64 KiB, except with *--unbuffered*.
+whole up to 64 KiB, except with *--unbuffered*. After SIGTERM, output that nobody reads for two seconds is dropped.
 
 A signal for *srun* reaches all processes of the step; SIGALRM only those on its own node. When a node's tasks have ended, their
-remaining processes are killed. After SIGTERM these have 30 seconds, and so have the tasks with *--kill-on-bad-exit*.
+remaining processes are killed after a second, or after 30 if the step has got SIGTERM. *--kill-on-bad-exit* gives the tasks 30 seconds
+too, and reaches other nodes when the first one has finished.
 
 *srun* reads *SLURM_EXPORT_ENV*, *\_KILL_BAD_EXIT*, *\_LABELIO*, *\_MPI_TYPE*, *\_OPEN_MODE*, *\_OVERCOMMIT*, *\_OVERLAP* and
 *\_UNBUFFEREDIO*, and *SRUN_CPUS_PER_TASK* and *SRUN_EXPORT_ENV*.

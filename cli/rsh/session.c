@@ -19,6 +19,7 @@
 #include "common/safe_text.h"
 #include "common/system/child.h"
 #include "common/system/proc.h"
+#include "job/scratch/home_tmp.h"
 
 /* If the part has one of these, the caller's value is meant for another node. */
 static const char *const node_variables[] = {"CUDA_VISIBLE_DEVICES", "CUDA_DEVICE_ORDER",
@@ -53,7 +54,7 @@ static void take_limits(const struct rsh_request *r)
 
 [[noreturn]] static void become_shell(const struct rsh_request *r, const int fds[PUMP_STREAMS])
 {
-	const char *values[ARRAY_SIZE(node_variables)];
+	const char *values[ARRAY_SIZE(node_variables)], *at_home = home_tmp_path(r->directory);
 
 	for (int i = 0; i < PUMP_STREAMS; i++)
 		if (dup2(fds[i], i) < 0)
@@ -65,7 +66,7 @@ static void take_limits(const struct rsh_request *r)
 		if (values[i] && setenv(node_variables[i], values[i], true) < 0)
 			fail("set", node_variables[i]);
 	umask(r->umask);
-	if (chdir(r->directory) < 0)
+	if (chdir(r->directory) < 0 && (!at_home || chdir(at_home) < 0))
 		fail("enter", r->directory);
 	take_limits(r);
 	execv(r->argv[0], r->argv);

@@ -213,6 +213,10 @@ int srun_main(int argc, char **argv)
 		job_options_export(&o);
 	}
 	(void)unsetenv(OWN_JOB);
+	/* No file of ours may take the place of a closed stream. */
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0)
+			(void)!open("/dev/null", O_RDWR);
 	if (v[JOB_CHDIR] && chdir(v[JOB_CHDIR]) < 0)
 		job_option_refuse(&o, JOB_CHDIR, strerror(errno));
 	if (v[JOB_PTY]) {

@@ -22,12 +22,22 @@
 #include "common/system/child.h"
 #include "common/system/proc.h"
 
-#define SRUN_HAS_DIED SIGRTMIN
+/* Its value is a signal for the tasks. Without one, srun has died. */
+#define FROM_SRUN SIGRTMIN
+
+constexpr int LEFTOVER_MS = 1000; /* for the end of a `tee` */
+/*
+ * The sender of a signal may reach the tasks itself, as timeout(1) and the time limit do. A
+ * shepherd then gets that signal too, at about the time of srun's. It must not send a second one.
+ */
+constexpr int SIGNAL_DELAY_MS = 100;
+constexpr int SIGNAL_ECHO_MS = 1000;
 
 /* The children of srun, or the tasks of a shepherd. */
 struct herd {
 	const struct step *step;
-	const struct step_node *node; /* of a shepherd; else NULL */
+	const struct step_node *nodes; /* of srun's children */
+	const struct step_node *node;  /* of a shepherd; else NULL */
 	struct step_streams *streams;
 	pid_t *pids; /* 0: it has ended */
 	uint32_t count, running;
@@ -35,6 +45,9 @@ struct herd {
 	bool has_descendants; /* at the last look */
 	bool is_ending;       /* they have got SIGTERM */
 	int64_t kill_at_ms;   /* or 0 */
+	struct {
+		int64_t due_ms, echoes_until_ms;
+	} signals[SIGSYS];
 };
 
 /* What srun was called with, and its tasks get. */
@@ -95,9 +108,12 @@ static void signal_herd(struct herd *h, int signal)
 {
 	if (h->node)
 		signal_descendants(signal);
-	for (uint32_t i = 0; !h->node && i < h->count; i++)
-		if (h->pids[i])
+	for (uint32_t i = 0; !h->node && i < h->count; i++) {
+		if (h->pids[i] && h->nodes[i].is_remote)
 			(void)kill(h->pids[i], signal);
+		else if (h->pids[i])
+			(void)sigqueue(h->pids[i], FROM_SRUN, (union sigval){signal});
+	}
 	h->is_ending |= signal == SIGTERM;
 }
 
@@ -110,9 +126,12 @@ static void note_end(struct herd *h, uint32_t i, int status)
 		return;
 	step_streams_drain(h->streams, false);
 	if (h->node)
-		say("error: %s: task %u: %s", h->node->facts.host, h->node->facts.task + i,
-		    WIFEXITED(status) ? text_of("Exited with exit code %d", WEXITSTATUS(status))
-				      : strsignal(WTERMSIG(status)));
+		step_streams_say(h->streams,
+				 text_of("srun: error: %s: task %u: %s\n", h->node->facts.host,
+					 h->node->facts.task + i,
+					 WIFEXITED(status) ? text_of("Exited with exit code %d",
+								     WEXITSTATUS(status))
+							   : strsignal(WTERMSIG(status))));
 	if (kills_on_bad_exit(h->step) && !h->is_ending)
 		signal_herd(h, SIGTERM);
 }
@@ -129,44 +148,78 @@ static void reap(struct herd *h)
 	h->has_descendants = pid == 0;
 }
 
-/* A terminal has sent its signal to the tasks too. So has anybody but srun who finds a shepherd. */
+static void note_signal(struct herd *h, uint32_t signal, bool is_from_srun)
+{
+	if (signal >= ARRAY_SIZE(h->signals))
+		return;
+	h->is_ending |= signal == SIGTERM;
+	if (!is_from_srun) {
+		h->signals[signal].due_ms = 0;
+		h->signals[signal].echoes_until_ms = clock_ms() + SIGNAL_ECHO_MS;
+	} else if (!h->signals[signal].due_ms && clock_ms() >= h->signals[signal].echoes_until_ms) {
+		h->signals[signal].due_ms = clock_ms() + SIGNAL_DELAY_MS;
+	}
+}
+
 static void take_signal(struct herd *h, int fd)
 {
 	struct signalfd_siginfo info;
 
 	if (read(fd, &info, sizeof(info)) != sizeof(info) || info.ssi_signo == SIGPIPE)
 		return;
-	if (info.ssi_signo == SIGCHLD)
+	if (info.ssi_signo == SIGCHLD) {
 		reap(h);
-	else if (info.ssi_signo == (uint32_t)SRUN_HAS_DIED)
+	} else if (!h->node) {
+		if (info.ssi_code != SI_KERNEL) /* a terminal has reached the children too */
+			signal_herd(h, (int)info.ssi_signo);
+	} else if (info.ssi_signo != (uint32_t)FROM_SRUN) {
+		note_signal(h, info.ssi_signo,
+			    h->node->is_remote && (pid_t)info.ssi_pid == getppid());
+	} else if (info.ssi_code == SI_QUEUE) {
+		note_signal(h, (uint32_t)info.ssi_int, true);
+	} else {
+		h->is_ending = true;
 		h->kill_at_ms = clock_ms();
-	else if (h->node ? (pid_t)info.ssi_pid == getppid() : info.ssi_code != SI_KERNEL)
-		signal_herd(h, (int)info.ssi_signo);
-	else
-		h->is_ending |= info.ssi_signo == SIGTERM;
+	}
 }
 
-/* After SIGTERM, the descendants of a dead task have time to save their work. */
-static int time_to_kill_ms(struct herd *h)
+/* Returns the time until the next one is due, or -1. */
+static int send_due_signals(struct herd *h)
 {
-	if (!h->node)
-		return -1;
+	const int64_t now = clock_ms();
+	int64_t next = INT64_MAX;
+
+	/* After SIGTERM, the descendants of a dead task have time to save their work. */
 	if (!h->kill_at_ms && (!h->running || (h->is_ending && kills_on_bad_exit(h->step))))
-		h->kill_at_ms = clock_ms() + (h->is_ending ? GRACE_SECONDS * 1000 : 0);
-	return h->kill_at_ms ? (int)MAX(0, h->kill_at_ms - clock_ms()) : -1;
+		h->kill_at_ms = now + (h->is_ending ? GRACE_SECONDS * 1000 : LEFTOVER_MS);
+	if (h->kill_at_ms > now)
+		next = h->kill_at_ms;
+	else if (h->kill_at_ms)
+		signal_descendants(SIGKILL);
+	for (size_t i = 0; i < ARRAY_SIZE(h->signals); i++) {
+		if (h->signals[i].due_ms > now) {
+			next = MIN(next, h->signals[i].due_ms);
+		} else if (h->signals[i].due_ms) {
+			h->signals[i].due_ms = 0;
+			signal_descendants((int)i);
+		}
+	}
+	return next == INT64_MAX ? -1 : (int)(next - now);
+}
+
+static void serve(struct herd *h, int signals, int timeout_ms)
+{
+	if (step_streams_serve(h->streams, signals, timeout_ms, h->is_ending))
+		take_signal(h, signals);
 }
 
 static int watch(struct herd *h, int signals)
 {
-	while (h->running || (h->node && h->has_descendants)) {
-		const int timeout_ms = time_to_kill_ms(h);
-
-		if (!timeout_ms)
-			signal_descendants(SIGKILL);
-		if (step_streams_serve(h->streams, signals, timeout_ms ? timeout_ms : -1))
-			take_signal(h, signals);
-	}
+	while (h->running || (h->node && h->has_descendants))
+		serve(h, signals, h->node ? send_due_signals(h) : -1);
 	step_streams_drain(h->streams, true);
+	while (step_streams_have_output(h->streams))
+		serve(h, signals, -1);
 	return MAX(h->status, step_streams_have_failed(h->streams));
 }
 
@@ -184,17 +237,12 @@ static int prepare(struct herd *h, uint32_t count)
 	sigemptyset(&set);
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
 		sigaddset(&set, signals[i]);
-	if (h->node)
-		sigaddset(&set, SRUN_HAS_DIED);
+	sigaddset(&set, FROM_SRUN);
 	signal(SIGCHLD, SIG_DFL);
 	sigprocmask(SIG_BLOCK, &set, is_first ? &first_mask : nullptr);
 	if (is_first && getrlimit(RLIMIT_NOFILE, &first_files) == 0)
 		(void)setrlimit(RLIMIT_NOFILE,
 				&(struct rlimit){first_files.rlim_max, first_files.rlim_max});
-	/* A pipe must not take the place of a closed stream. */
-	while ((fd = open("/dev/null", O_RDWR)) >= 0 && fd <= STDERR_FILENO)
-		;
-	fd_close(fd);
 	fd = signalfd(-1, &set, SFD_CLOEXEC);
 	if (fd < 0)
 		fail("cannot watch for signals: %s", strerror(errno));
@@ -339,7 +387,7 @@ int step_run_shepherd(const struct step *s)
 
 int step_run(const struct step *s, const struct step_node *nodes, uint32_t count)
 {
-	struct herd h = {.step = s};
+	struct herd h = {.step = s, .nodes = nodes};
 	int signals;
 
 	if (s->options->values[JOB_PTY] && !nodes->is_remote && !joins_lines(s))
@@ -351,7 +399,7 @@ int step_run(const struct step *s, const struct step_node *nodes, uint32_t count
 
 		for (int n = STDOUT_FILENO; count > 1 && joins_lines(s) && n <= STDERR_FILENO; n++)
 			fds[n] = step_streams_add_output(h.streams, n, nullptr);
-		if (!fork_child(&h, i, fds, nodes[i].is_remote ? SIGKILL : SRUN_HAS_DIED))
+		if (!fork_child(&h, i, fds, nodes[i].is_remote ? SIGKILL : FROM_SRUN))
 			continue;
 		if (nodes[i].is_remote)
 			call_shepherd(s, &nodes[i]);

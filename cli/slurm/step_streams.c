@@ -3,19 +3,23 @@
 #include "cli/slurm/step_streams.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utlist.h>
 
 #include "cli/slurm/command.h"
+#include "common/clock.h"
 #include "common/fd.h"
 #include "common/pack.h"
 
 constexpr size_t CHUNK_BYTES = 64 << 10; /* a longer line comes in parts */
 constexpr size_t LAG_BYTES_MAX = 64 << 20;
-constexpr int BACKGROUND_MS = 200;
+constexpr int LOOK_MS = 200;
+constexpr int STALLED_MS = 2000;
 
 struct reader {
 	int fd;
@@ -29,12 +33,24 @@ struct output {
 	char *text;
 };
 
+/* Lines that wait for their target. */
+struct piece {
+	struct piece *prev, *next;
+	struct output *from; /* NULL: a message of ours */
+	int target;
+	bool is_file;
+	size_t offset;
+	struct packer text;
+};
+
 struct step_streams {
 	struct reader *readers;
 	struct output *outputs;
 	size_t reader_count, output_count;
 	struct pollfd *polled;
-	struct packer input, labelled;
+	struct packer input;
+	struct piece *pieces;
+	int64_t flowed_ms; /* when output last moved, or did not have to */
 	bool has_input_ended, has_failed;
 };
 
@@ -44,7 +60,7 @@ struct step_streams *step_streams_new(size_t children)
 
 	s->readers = keep(calloc(children, sizeof(*s->readers)));
 	s->outputs = keep(calloc(2 * children, sizeof(*s->outputs)));
-	s->polled = keep(calloc(3 * children + 2, sizeof(*s->polled)));
+	s->polled = keep(calloc(3 * children + 3, sizeof(*s->polled)));
 	return s;
 }
 
@@ -162,24 +178,65 @@ static void add_labels(struct packer *p, const char *label, const char *text, si
 	}
 }
 
-/* After a failure the child gets SIGPIPE, as if it had lost its reader itself. */
-static void write_output(struct step_streams *s, struct output *o, size_t len)
+static void add_piece(struct step_streams *s, struct output *from, const char *text, size_t len)
 {
-	int r;
+	struct piece *p = calloc(1, sizeof(*p));
+	struct stat st;
 
-	s->labelled.len = 0;
-	if (o->label)
-		add_labels(&s->labelled, o->label, o->text, len);
-	if (s->labelled.failed)
+	if (p && from && from->label)
+		add_labels(&p->text, from->label, text, len);
+	else if (p)
+		pack_raw(&p->text, text, len);
+	if (!p || p->text.failed)
 		fail("out of memory");
-	r = o->label ? fd_write_full(o->target, s->labelled.data, s->labelled.len)
-		     : fd_write_full(o->target, o->text, len);
-	o->len = r < 0 ? 0 : o->len - len;
+	p->from = from;
+	p->target = from ? from->target : STDERR_FILENO;
+	p->is_file = fstat(p->target, &st) == 0 && S_ISREG(st.st_mode);
+	DL_APPEND(s->pieces, p);
+}
+
+static void take_output(struct step_streams *s, struct output *o, size_t len)
+{
+	if (len)
+		add_piece(s, o, o->text, len);
+	o->len -= len;
 	memmove(o->text, o->text + len, o->len);
-	if (r < 0)
-		o->fd = fd_close(o->fd);
-	if (r < 0 && r != -EPIPE)
-		note_failure(s, "write the tasks' output", -r);
+}
+
+/* A pipe that poll() calls writable takes PIPE_BUF bytes without a wait. */
+static size_t count_writable(const struct piece *p)
+{
+	const uint8_t *start = p->text.data + p->offset, *end;
+	const size_t len = p->text.len - p->offset;
+
+	if (p->is_file || len <= PIPE_BUF)
+		return len;
+	end = memrchr(start, '\n', PIPE_BUF);
+	return end ? (size_t)(end + 1 - start) : PIPE_BUF;
+}
+
+/* If some text is left, the child gets SIGPIPE, as if it had lost its reader itself. */
+static void drop_piece(struct step_streams *s, struct piece *p)
+{
+	if (p->offset < p->text.len && p->from)
+		p->from->fd = fd_close(p->from->fd);
+	DL_DELETE(s->pieces, p);
+	free(p->text.data);
+	free(p);
+}
+
+static void write_piece(struct step_streams *s, struct piece *p)
+{
+	const ssize_t n = write(p->target, p->text.data + p->offset, count_writable(p));
+
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	if (n < 0 && errno != EPIPE)
+		note_failure(s, "write the tasks' output", errno);
+	s->flowed_ms = clock_ms();
+	p->offset += (size_t)MAX(n, 0);
+	if (n < 0 || p->offset == p->text.len)
+		drop_piece(s, p);
 }
 
 /* Returns how many bytes it has read. */
@@ -195,7 +252,7 @@ static size_t read_output(struct step_streams *s, struct output *o)
 	if (!n)
 		o->fd = fd_close(o->fd);
 	if (end || !n || o->len == CHUNK_BYTES)
-		write_output(s, o, end ? (size_t)(end + 1 - o->text) : o->len);
+		take_output(s, o, end ? (size_t)(end + 1 - o->text) : o->len);
 	return (size_t)n;
 }
 
@@ -208,8 +265,18 @@ void step_streams_drain(struct step_streams *s, bool is_last)
 		for (size_t n = 1; left > 0 && n; left -= (int)n)
 			n = read_output(s, o);
 		if (is_last)
-			write_output(s, o, o->len);
+			take_output(s, o, o->len);
 	}
+}
+
+void step_streams_say(struct step_streams *s, const char *line)
+{
+	add_piece(s, nullptr, line, strlen(line));
+}
+
+bool step_streams_have_output(const struct step_streams *s)
+{
+	return s->pieces;
 }
 
 /* In the background, a read of the terminal would stop the whole step. */
@@ -220,24 +287,35 @@ static bool is_in_background(void)
 	return group > 0 && group != getpgrp();
 }
 
-bool step_streams_serve(struct step_streams *s, int other_fd, int timeout_ms)
+bool step_streams_serve(struct step_streams *s, int other_fd, int timeout_ms, bool is_ending)
 {
-	struct pollfd *own = s->polled, *readers = own + 2, *outputs = readers + s->reader_count;
+	struct pollfd *own = s->polled, *readers = own + 3, *outputs = readers + s->reader_count;
 	bool reads = wants_input(s);
 
-	if (reads && is_in_background()) {
-		reads = false;
-		timeout_ms = timeout_ms < 0 ? BACKGROUND_MS : MIN(timeout_ms, BACKGROUND_MS);
+	if (!s->pieces || !is_ending) {
+		s->flowed_ms = clock_ms();
+	} else if (clock_ms() - s->flowed_ms > STALLED_MS &&
+		   !fd_poll(s->pieces->target, POLLOUT, 0)) {
+		s->has_failed = true; /* a message would wait too */
+		drop_piece(s, s->pieces);
+		return false;
+	}
+	if ((s->pieces && is_ending) || (reads && is_in_background())) {
+		reads = reads && !is_in_background();
+		timeout_ms = timeout_ms < 0 ? LOOK_MS : MIN(timeout_ms, LOOK_MS);
 	}
 	own[0] = (struct pollfd){other_fd, POLLIN, 0};
 	own[1] = (struct pollfd){reads ? STDIN_FILENO : -1, POLLIN, 0};
+	own[2] = (struct pollfd){s->pieces ? s->pieces->target : -1, POLLOUT, 0};
 	for (size_t i = 0; i < s->reader_count; i++)
 		readers[i] = (struct pollfd){s->readers[i].fd,
 					     s->readers[i].offset < s->input.len ? POLLOUT : 0, 0};
 	for (size_t i = 0; i < s->output_count; i++)
-		outputs[i] = (struct pollfd){s->outputs[i].fd, POLLIN, 0};
-	if (poll(own, 2 + s->reader_count + s->output_count, timeout_ms) <= 0)
+		outputs[i] = (struct pollfd){s->pieces ? -1 : s->outputs[i].fd, POLLIN, 0};
+	if (poll(own, 3 + s->reader_count + s->output_count, timeout_ms) <= 0)
 		return false;
+	if (own[2].revents)
+		write_piece(s, s->pieces);
 	for (size_t i = 0; i < s->reader_count; i++)
 		if (readers[i].revents)
 			write_input(s, &s->readers[i]);

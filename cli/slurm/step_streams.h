@@ -18,11 +18,17 @@ int step_streams_add_output(struct step_streams *s, int target, const char *labe
 /* Closes our ends, in a child that executes no program. */
 void step_streams_close(struct step_streams *s);
 
-/* Moves what it can within @timeout_ms. Returns true if @other_fd is readable. */
-bool step_streams_serve(struct step_streams *s, int other_fd, int timeout_ms);
-/* Passes on the output that waits. With @is_last, that includes unfinished lines. */
+/*
+ * Moves what it can within @timeout_ms, and returns true if @other_fd is readable. If the step
+ * @is_ending, this drops output that nobody has read for two seconds.
+ */
+bool step_streams_serve(struct step_streams *s, int other_fd, int timeout_ms, bool is_ending);
+/* Takes the output that waits in the pipes. With @is_last, that includes unfinished lines. */
 void step_streams_drain(struct step_streams *s, bool is_last);
-/* True if it has lost input or output, and has said so. */
+/* Adds a @line for standard error behind the output that it has taken. */
+void step_streams_say(struct step_streams *s, const char *line);
+bool step_streams_have_output(const struct step_streams *s);
+/* True if it has lost input or output. */
 bool step_streams_have_failed(const struct step_streams *s);
 
 #endif

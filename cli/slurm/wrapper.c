@@ -19,6 +19,7 @@
 #include "common/fd.h"
 #include "common/files/own_proc.h"
 #include "common/number.h"
+#include "job/scratch/home_tmp.h"
 
 #define PIECE_BYTES 65536 /* of the script in one variable; Linux takes twice that */
 #define FIRST_OWN_FD 100  /* above those that scripts name */
@@ -107,10 +108,21 @@ static void make_parents(const char *name)
 		(void)mkdir(text_of("%.*s", (int)(slash - name), name), 0777);
 }
 
+/* The files of a step are home's on every node. */
+static const char *name_at_home(const char *name)
+{
+	_cleanup_free_ char *directory = *name == '/' ? nullptr : getcwd(nullptr, 0);
+	char *other = home_tmp_path(directory ? text_of("%s/%s", directory, name) : name);
+
+	return other ? keep(other) : name;
+}
+
 int job_file_open(const char *name, int flags)
 {
-	int fd = open(name, flags | O_NOCTTY | O_CLOEXEC, 0666);
+	int fd;
 
+	name = name_at_home(name);
+	fd = open(name, flags | O_NOCTTY | O_CLOEXEC, 0666);
 	if (fd < 0 && errno == ENOENT && (flags & O_CREAT)) {
 		make_parents(name);
 		fd = open(name, flags | O_NOCTTY | O_CLOEXEC, 0666);

@@ -33,6 +33,7 @@
 #include "job/container/node_devices.h"
 #include "job/gpus/discovery.h"
 #include "job/scratch/folder.h"
+#include "job/scratch/home_tmp.h"
 #include "proto/mosix.pb-c.h"
 
 #define CONTAINER_DIR CONF_JOB_DIR "/copy"
@@ -595,6 +596,18 @@ static int add_gpus(struct container *c, const struct container_trees *t, struct
 	return r >= 0 && gpu_is_nvidia(t->gpus[0]) ? driver_files_add(c, e) : r;
 }
 
+static int cover_tmp(struct container *c, const struct container_trees *t, struct err *e)
+{
+	char source[PATH_MAX];
+	int r = mkdir_p(CONTAINER_DIR "/ext" HOME_TMP_ROOT "/tmp", 0755);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot create " HOME_TMP_ROOT " for the job");
+	snprintf(source, sizeof(source), "%s/tmp/", t->tree[1] ? t->tree : "");
+	r = build_bind(c, "home", source, HOME_TMP_ROOT "/tmp", true, e);
+	return r < 0 ? r : build_bind(c, "scratch", t->scratch, "/tmp", false, e);
+}
+
 static int add_scratch(struct container *c, const struct container_trees *t, struct err *e)
 {
 	int r = scratch_folder_create(t->scratch, t->user.uid, t->user.gid, e);
@@ -605,8 +618,7 @@ static int add_scratch(struct container *c, const struct container_trees *t, str
 	if (r < 0)
 		return err_sys(e, r, "cannot create " CONF_SCRATCH_IN_JOB " for the job");
 	r = build_bind(c, "scratch", t->scratch, CONF_SCRATCH_IN_JOB, false, e);
-	return r >= 0 && t->scratch_is_tmp ? build_bind(c, "scratch", t->scratch, "/tmp", false, e)
-					   : r;
+	return r >= 0 && t->scratch_is_tmp ? cover_tmp(c, t, e) : r;
 }
 
 static int build_mounts(struct container *c, const struct container_trees *t, struct err *e)

@@ -38,6 +38,10 @@ try "the job's own files and the node's are as usual" alike '
 	sysctl kernel.ostype; find /proc/sys -name ostype
 	unshare -Urpf --mount-proc ps -o pid= -e'
 
+try "a sandbox in the job gets no more of it" alike '
+	for file in io smaps_rollup; do for way in "" "unshare -U"; do $way cat /proc/$1/$file &>/dev/null; echo $?; done; done
+	unshare -U readlink /proc/$1/exe; echo $?'
+
 try "pidfd_open() does not take a process of home for dead" alike '
 	python3 -c "import errno, os
 	os.pidfd_open(os.getpid()); os.pidfd_open(os.getppid())
@@ -99,7 +103,7 @@ accounts() {
 		print(all(int(stat(p)[14]) + int(stat(p)[15]) >= 28 for p in (pid, inner)), stat(inner)[4] == str(pid),
 		    min(kib(p, *k) for p in (pid, inner) for k in (("status", "VmRSS:"), ("smaps_rollup", "Pss:"))) > 60 << 10,
 		    int(read(pid, "statm").split()[1]) > 60 << 8, stat(pid)[22] == start and stat(pid)[4] == str(os.getpid()),
-		    "0" in os.listdir(f"/proc/{pid}/fd"), os.readlink(f"/proc/{pid}/exe").split("/")[-1][:7])
+		    "fd" in os.listdir(f"/proc/{pid}") and "0" in os.listdir(f"/proc/{pid}/fd"), os.readlink(f"/proc/{pid}/exe").split("/")[-1][:7])
 		open("end", "w"); worker.wait()'
 		mosix-run --spread --send worker --on n2 monitor worker outer & await ready
 		mosixctl migrate -q "\$(mosixctl ps --tree --json | python3 -c "import json, sys

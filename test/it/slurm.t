@@ -142,7 +142,7 @@ two_nodes() {
 step "srun waits for two nodes, and runs a task on each" two_nodes
 
 # batch OPTION...: runs the bash script on standard input, and prints its output
-batch() { { echo '#!/bin/bash'; cat; } | sbatch -W -o log "$@" >/dev/null; here cat log; }
+batch() { { echo '#!/bin/bash'; cat; } | slurm timeout 60 sbatch -Q -W -o log "$@"; here cat log; }
 
 ids() {
 	local first
@@ -159,9 +159,10 @@ copies_of_caller() {
 		srun near | uniq -c | xargs
 		uniq -c "$MOSIX_NODE_FILE" | awk '{ print $1 }' | xargs
 		srun -n 2 sh -c 'echo $SLURM_NODEID >/tmp/$SLURM_JOB_ID'; srun -n 2 cat /tmp/$SLURM_JOB_ID | sort | xargs
-		rm /tmp/$SLURM_JOB_ID
+		rm /tmp/$SLURM_JOB_ID; cd "$(mktemp -d)"; echo in >in
+		srun -i "$PWD/in" -o out cat; xargs <out; rm -r "$PWD"
 	EOF
-	)" $'3 loaded 4321 alone\n2 1\n0 1'
+	)" $'3 loaded 4321 alone\n2 1\n0 1\nin in in'
 }
 step "tasks have their caller's functions and limits, mpirun their layout, and each node its /tmp" copies_of_caller
 
@@ -174,9 +175,11 @@ step_streams() {
 		srun -l -o labelled printf x; sort labelled | xargs
 		srun yes 2>/dev/null | head -n 1
 		srun echo lost 2>/dev/null >/dev/full || echo fails
+		srun cat <&-; srun -N 1 -n 2 seq 1000 >&-; srun -n 1 bash -c 'exec > >(sort); echo $((SLURM_STEP_ID < 99))'
+		perl -MFcntl -e 'fcntl STDOUT, F_SETFL, O_NONBLOCK; exec @ARGV' srun seq 100000 | (sleep 0.3; wc -l)
 		srun -n 1 echo kept > >(sleep 0.2; cat >late); until [ -s late ]; do sleep 0.05; done
 	EOF
-	)" $'4\n4\n200000\n80000\n0: x 1: x 2: x 3: x\ny\nfails'
+	)" $'4\n4\n200000\n80000\n0: x 1: x 2: x 3: x\ny\nfails\n1\n400000'
 }
 step "each task gets all input, and no line of output is torn or lost" step_streams
 
@@ -192,8 +195,12 @@ step_processes() {
 		soon '[ $(count held) = 2 ]'
 		SLURM_OVERLAP=1 SLURM_KILL_BAD_EXIT=1 srun sh -c '[ $SLURM_PROCID = 0 ] || exit 3; sleep 1000' 2>/dev/null; echo $?
 		{ kill -KILL $!; wait; } 2>/dev/null; free killed
+		set -m; srun perl -e '$SIG{TERM} = sub { $n++ }; open F, ">counts.$ENV{SLURM_PROCID}"; sleep 1 until $n; sleep 1; print $n' &
+		set +m; soon '[ $(count counts) = 2 ]'; kill $! -$!; wait $!; echo
+		mkfifo stalled; exec 7<>stalled; srun sh -c ': >writes.$SLURM_PROCID; exec yes' >stalled 2>&1 &
+		soon '[ $(count writes) = 2 ]'; kill $!; wait $! || echo ends
 	EOF
-	)" $'2\n143'
+	)" $'2\n143\n11\nends'
 }
 step "a step's signals and its end reach all its processes, and srun obeys its variables" step_processes
 

@@ -28,6 +28,7 @@ batch() {
 computes() { # MPI
 	assert_eq "$(batch "mpirun.$1 ./$1" -n 6 | xargs)" "n1:15 n1:15 n2:15 n2:15 n3:15 n3:15"
 	assert_eq "$(batch "mpirun.$1 -n \$SLURM_NTASKS ./$1" -n 2 -x n1,n3 | xargs)" "n2:1 n2:1"
+	assert_eq "$(batch "mpirun.$1 ./$1" -N 2 --ntasks-per-node 1 -c 2 -x n1 | xargs)" "n2:1 n3:1"
 	assert_match "$(batch "srun ./$1" -n 2)" "^failed.srun: error: .*write 'mpirun -n 2 ./$1"
 }
 try "Open MPI computes on three nodes and on one; srun refuses it" computes openmpi

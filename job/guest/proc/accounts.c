@@ -48,6 +48,12 @@ bool accounts_are_merged(unsigned int file)
 	return is_file(file, "stat") || is_file(file, "status");
 }
 
+bool accounts_are_private(unsigned int file)
+{
+	return process_files[file].is_account && !accounts_are_merged(file) &&
+	       !is_file(file, "statm");
+}
+
 /* ------------------------------------------------------------------ the real process */
 
 /* The inspector may look at each process. Root owns the files of one that the user may not. */
@@ -57,7 +63,6 @@ static int read_account(const struct job_copy *c, const void *question, void *an
 	const struct process_query *q = question;
 	struct answer *ret = answer;
 	struct packer p = packer_on(ret->contents, sizeof(ret->contents));
-	const bool is_public = accounts_are_merged(q->file) || is_file(q->file, "statm");
 
 	proc = fd_link(c->proc);
 	proc_use_directory(proc.s);
@@ -65,7 +70,8 @@ static int read_account(const struct job_copy *c, const void *question, void *an
 	ret->head.is_real = q->wants_real;
 	if (!ret->head.error && p.failed)
 		ret->head.error = EFBIG;
-	if (!ret->head.error && !is_public && ret->head.uid != c->spec->uid && c->spec->uid)
+	if (!ret->head.error && accounts_are_private(q->file) && ret->head.uid != c->spec->uid &&
+	    c->spec->uid)
 		ret->head.error = EACCES;
 	ret->length = ret->head.error ? 0 : p.len;
 	if (q->wants_real && c->gen > 1 && is_file(q->file, "stat"))

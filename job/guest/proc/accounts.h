@@ -20,6 +20,8 @@ struct account {
 	bool has_parent; /* a deputy has the true one itself */
 };
 
+/* True if Linux shows the file only to those who may trace the process. */
+bool accounts_are_private(unsigned int file);
 /* True if the file needs the stand-in's text too. */
 bool accounts_are_merged(unsigned int file);
 /* Appends the text of such a file to @ret. */

@@ -83,10 +83,10 @@ static void add_pids(struct packer *p, struct unpacker *of_home, uint32_t end, b
 }
 
 /* A link has the type of its target here, so that programs take it for a process. */
-static int list_top(struct packer *p, struct unpacker *of_home)
+static int list_own(struct packer *p, const char *path, struct unpacker *of_home)
 {
 	_cleanup_dir_ DIR *own = nullptr;
-	const int r = fd_opendir(home.copy->proc, ".", &own);
+	const int r = fd_opendir(home.copy->proc, path, &own);
 
 	for (const struct dirent *entry; r == 0 && (entry = readdir(own));) {
 		const int64_t pid = number_parse(entry->d_name, 1, INT32_MAX);
@@ -107,7 +107,10 @@ static int fill(struct open_file *f, union node n, struct unpacker *answer)
 	home.kept_bytes -= p->size;
 	*p = (struct packer){.data = p->data, .size = p->size};
 	if (n.kind == NODE_FIXED) {
-		r = list_top(p, answer);
+		r = list_own(p, ".", answer);
+	} else if (n.is_deputy && n.file == PROCESS_ITSELF) {
+		r = list_own(p, job_copy_proc_path(home.copy, n.number, "").s,
+			     &(struct unpacker){});
 	} else if (n.file > PROCESS_THREADS) {
 		pack_raw(p, answer->data, answer->len);
 	} else {
@@ -287,6 +290,16 @@ static void on_repeat(struct ev_loop *loop, ev_timer *timer, int revents)
 	}
 }
 
+static bool is_in_sandbox(const struct fuse_in_header *h)
+{
+	struct stat own, of_job;
+
+	return h->gid != home.copy->spec->gid ||
+	       stat(proc_path((pid_t)h->pid, "ns/user").s, &own) < 0 ||
+	       stat(proc_path(home.copy->init, "ns/user").s, &of_job) < 0 ||
+	       own.st_ino != of_job.st_ino;
+}
+
 /* Returns 0 if home must answer, and else an errno. */
 static uint32_t find_refusal(const struct passed_request *q)
 {
@@ -295,6 +308,9 @@ static uint32_t find_refusal(const struct passed_request *q)
 	if (!node_sees_home(home.copy, &q->head) ||
 	    (n.kind == NODE_OF_HOME && !n.is_deputy && is_own(n.number)))
 		return ENOENT;
+	if ((q->head.opcode == FUSE_OPEN || q->head.opcode == FUSE_READLINK) &&
+	    accounts_are_private(n.file) && is_in_sandbox(&q->head))
+		return EACCES;
 	if (q->head.opcode == FUSE_ACCESS)
 		return q->access.mask & W_OK ? EACCES : 0;
 	return q->head.opcode == FUSE_OPEN && q->open.flags & O_ACCMODE ? EACCES : 0;
