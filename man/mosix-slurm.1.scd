@@ -42,7 +42,7 @@ Options on the command line override variables, which override the *#SBATCH* lin
 A job with one task has its home's host name wherever it runs, also in
 *SLURM_JOB_NODELIST*, but it listens on the node where it is. A job is _resident_ (see *mosix-run*(1))
 if it has several tasks, GPUs, *--nodelist*, *--exclusive* or *--constraint=resident*. No job runs on a
-node that has joined the cluster after its submission.
+node that has joined the cluster after its submission. A job that excludes its home has *--own-ipc*.
 
 The first node of a job has home's _/tmp_. Each further node has an empty one, which is deleted when the job ends. But
 all share home's if the job's working directory lies in it. The files of *srun --input*, *--output* and *--error* are always home's.

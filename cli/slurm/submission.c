@@ -429,6 +429,8 @@ struct run_opts submission_prepare(const struct job_options *o, const char *defa
 				  "--exclude, and GPUs with --gpus=MODEL:N");
 	/* The tasks of MPI find each other by the name of their node. */
 	run.resident = s.tasks > 1 || v[JOB_CONSTRAINT] || v[JOB_EXCLUSIVE] || v[JOB_NODELIST];
+	run.own_ipc = !run.resident && !array_has_id(run.allowed.nodes, run.allowed.count,
+						     node_find_self(cluster_nodes())->node);
 	forget_own_job();
 	queue_forget_own_job();
 	job_options_export(o);

@@ -206,6 +206,7 @@ step "a step's signals and its end reach all its processes, and srun obeys its v
 
 step_options() {
 	shows 0 srun -x n1 -K1 printenv SLURM_PROCID
+	slurm srun -x n1 ipcmk -M 4096
 	shows 0 srun -N 2 -n 1 printenv SLURM_PROCID
 	sbatch -W -N 2 --ntasks-per-node 1 -o log --wrap 'srun -N 1 printenv SLURM_NTASKS'
 	shows 1 cat log
