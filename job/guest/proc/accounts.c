@@ -19,7 +19,7 @@ constexpr size_t ORDERS_MAX = 64;
 constexpr double ANSWER_SECONDS = 10;
 
 /* The fields of stat, as proc_pid_stat(5) numbers them. */
-enum { STATE = 3, PARENT, FAULTS = 10, TIMES = 14, THREADS = 20, SIZE = 23, RESIDENT };
+enum { STATE = 3, PARENT = 4, FAULTS = 10, TIMES = 14, THREADS = 20, SIZE = 23, RESIDENT = 24 };
 
 struct answer {
 	struct process_answer head;
