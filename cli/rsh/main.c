@@ -17,8 +17,7 @@
 #include "common/version.h"
 
 #define USAGE "usage: mosix-rsh [-n] NODE COMMAND...\n"
-/* Those options of ssh that change nothing here, and -n. With -E, srun names a program and its
- * arguments. */
+/* Those options of ssh that change nothing here, and -n. With -E, srun does without the shell. */
 #define OPTIONS "+46aACEkKnqTvxXYc:F:i:o:p:"
 
 /* Joins the words with blanks, as ssh does. */

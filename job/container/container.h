@@ -127,9 +127,9 @@ struct container_trees {
 	const char *node_file; /* the text of CONF_NODE_FILE, or NULL */
 	const char *rsh_key;   /* that of CONF_RSH_KEY, or NULL */
 	const char *scratch;   /* the node's folder for --scratch; or NULL */
-	bool scratch_is_tmp;
-	bool shares_dev; /* it gets this node's /dev, unless it has GPUs */
-	bool shares_run; /* it gets home's /run/lock and the /run/user directory of @user */
+	bool scratch_is_tmp;   /* that also covers /tmp */
+	bool shares_dev;       /* it gets this node's /dev, unless it has GPUs */
+	bool shares_run;       /* it gets home's /run/lock and the /run/user directory of @user */
 	struct Mosix__RunServer *const *servers; /* and then also these */
 	size_t server_count;
 	struct file_user user;

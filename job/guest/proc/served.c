@@ -63,20 +63,22 @@ static struct link_text link_of(union node n)
 	return link;
 }
 
-/* A link has the owner and time of its target, and is gone with that. */
+/* A link has the owner and time of its target, and is gone with that. So is a deputy's file. */
 static int describe(union node n, struct fuse_attr *ret)
 {
 	const struct link_text link = n.kind == NODE_FIXED ? (struct link_text){} : link_of(n);
 	const char *hidden = strstr(link.s, OWN_PROC_NAME);
+	const bool is_link = n.kind == NODE_NAME || n.kind == NODE_OWN;
 	struct stat st;
 
 	if (fstatat(served.copy->proc, hidden ? hidden + sizeof(OWN_PROC_NAME) : "", &st,
 		    AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) < 0)
 		return -ENOENT;
 	*ret = node_describe(
-		n, n.kind == NODE_FIXED ? DIRECTORY : S_IFLNK | 0777,
+		n, is_link ? S_IFLNK | 0777 : process_files[n.file].mode,
 		(struct process_answer){0, st.st_uid, st.st_gid, .time = (uint32_t)st.st_mtime});
-	ret->size = strlen(link.s);
+	if (is_link)
+		ret->size = strlen(link.s);
 	return 0;
 }
 
@@ -264,7 +266,7 @@ static void answer(const struct passed_request *q)
 	case FUSE_GETATTR:
 	case FUSE_READLINK:
 	case FUSE_ACCESS:
-		if (n.kind == NODE_OF_HOME)
+		if (n.kind == NODE_OF_HOME && (!n.is_deputy || h->opcode == FUSE_READLINK))
 			pass_to_loop(q);
 		else
 			answer_itself(h);
