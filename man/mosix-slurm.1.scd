@@ -97,6 +97,8 @@ A signal for *srun* reaches all processes of the step; SIGALRM only those on its
 remaining processes are killed after a second, or after 30 if the step has got SIGTERM. *--kill-on-bad-exit* gives the tasks 30 seconds
 too, and reaches other nodes when the first one has finished.
 
+An *srun* inside a task on a further node cannot use the first node.
+
 *srun* reads *SLURM_EXPORT_ENV*, *\_KILL_BAD_EXIT*, *\_LABELIO*, *\_MPI_TYPE*, *\_OPEN_MODE*, *\_OVERCOMMIT*, *\_OVERLAP* and
 *\_UNBUFFEREDIO*, and *SRUN_CPUS_PER_TASK* and *SRUN_EXPORT_ENV*.
 

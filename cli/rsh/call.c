@@ -80,11 +80,14 @@ static struct chan *find_server(struct in_addr address, const struct rsh_secret 
 
 /* ------------------------------------------------------------------ the command */
 
-static int send_request(struct chan *c, char **argv, struct err *e)
+static int send_request(struct chan *c, char **argv, bool spreads_signals, struct err *e)
 {
 	char directory[PATH_MAX];
-	struct rsh_request request = {
-		.umask = umask(0), .directory = directory, .argv = argv, .environment = environ};
+	struct rsh_request request = {.umask = umask(0),
+				      .spreads_signals = spreads_signals,
+				      .directory = directory,
+				      .argv = argv,
+				      .environment = environ};
 	struct packer p = {0};
 	int r;
 
@@ -143,7 +146,7 @@ static int await_end(struct chan *c, struct pump *p, int signals)
 	return status;
 }
 
-int call_part(struct in_addr address, char **argv, struct err *e)
+int call_part(struct in_addr address, char **argv, bool spreads_signals, struct err *e)
 {
 	_cleanup_(chan_freep) struct chan *c = NULL;
 	_cleanup_(pump_freep) struct pump *p = NULL;
@@ -170,7 +173,7 @@ int call_part(struct in_addr address, char **argv, struct err *e)
 	signals = catch_signals();
 	if (r < 0 || !p || signals < 0)
 		return err_sys(e, r < 0 ? r : -errno, "cannot stand in for the command");
-	r = send_request(c, argv, e);
+	r = send_request(c, argv, spreads_signals, e);
 	if (r < 0)
 		return r;
 	r = await_end(c, p, signals);

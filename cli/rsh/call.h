@@ -8,6 +8,6 @@
 #include "common/err.h"
 
 /* Returns the wait status of the program @argv, or a negative errno with @e set. */
-int call_part(struct in_addr address, char **argv, struct err *e);
+int call_part(struct in_addr address, char **argv, bool spreads_signals, struct err *e);
 
 #endif

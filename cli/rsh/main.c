@@ -51,7 +51,7 @@ static int mimic(int status)
 }
 
 /* Returns a wait status, or a negative errno with @e set. */
-static int run(const char *host, char **argv, struct err *e)
+static int run(const char *host, char **argv, bool has_shell, struct err *e)
 {
 	const char *nodes = getenv("MOSIX_RSH_NODES");
 	struct in_addr address;
@@ -74,7 +74,7 @@ static int run(const char *host, char **argv, struct err *e)
 	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
 		if (fcntl(fd, F_GETFD) < 0)
 			(void)!open("/dev/null", O_RDONLY);
-	r = call_part(address, argv, e);
+	r = call_part(address, argv, !has_shell, e);
 	return r < 0 ? err_wrap(e, r, "%.64s", host) : r;
 }
 
@@ -110,7 +110,8 @@ int main(int argc, char **argv)
 		(void)setenv("SHELL", "/bin/sh", true);
 	command = join(argv + optind + 1);
 	words[3] = command;
-	r = command ? run(argv[optind], has_shell ? words : argv + optind + 1, &e) : -ENOMEM;
+	r = command ? run(argv[optind], has_shell ? words : argv + optind + 1, has_shell, &e)
+		    : -ENOMEM;
 	if (r >= 0)
 		return mimic(r);
 	fprintf(stderr, "mosix-rsh: %s\n", text_make_safe(e.text));

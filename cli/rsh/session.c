@@ -100,7 +100,7 @@ static pid_t start_shell(const struct rsh_request *r, int ret_fds[PUMP_STREAMS])
 }
 
 /* Returns once the client has the command's status, or a negative errno if it is gone before. */
-static int relay(struct chan *c, struct pump *p, pid_t shell, int children)
+static int relay(struct chan *c, struct pump *p, pid_t shell, pid_t signalled, int children)
 {
 	struct chan_frame f;
 	uint8_t body[4];
@@ -114,7 +114,7 @@ static int relay(struct chan *c, struct pump *p, pid_t shell, int children)
 		if (r < 0)
 			return r;
 		if (r > 0 && f.type == RSH_SIGNAL && f.len == 1)
-			(void)kill(-shell, f.body[0]);
+			(void)kill(signalled, f.body[0]);
 		if (read(children, &info, sizeof(info)) < 0)
 			continue;
 		for (pid_t pid; (pid = waitpid(-1, &ended, WNOHANG)) > 0;)
@@ -172,6 +172,6 @@ void session_serve(struct chan *c)
 		return;
 	(void)signal(SIGPIPE, SIG_IGN);
 	p = pump_new(c, fds, true);
-	if (!p || relay(c, p, shell, children) < 0)
+	if (!p || relay(c, p, shell, request.spreads_signals ? shell : -shell, children) < 0)
 		kill_command(shell);
 }

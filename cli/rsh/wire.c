@@ -68,6 +68,7 @@ void rsh_request_pack(struct packer *p, const struct rsh_request *r)
 	while (r->argv[argc])
 		argc++;
 	pack_u32(p, r->umask);
+	pack_u8(p, r->spreads_signals);
 	pack_u32(p, argc);
 	for (size_t i = 0; i < ARRAY_SIZE(r->limits); i++) {
 		pack_u64(p, r->limits[i].rlim_cur);
@@ -89,6 +90,7 @@ int rsh_request_unpack(const uint8_t *body, size_t len, struct rsh_request *ret)
 {
 	struct unpacker u = {.data = body, .len = len};
 	struct rsh_request r = {.umask = unpack_u32(&u)};
+	const uint8_t spreads_signals = unpack_u8(&u);
 	const uint32_t argc = unpack_u32(&u);
 	size_t count = 0;
 
@@ -97,7 +99,8 @@ int rsh_request_unpack(const uint8_t *body, size_t len, struct rsh_request *ret)
 		r.limits[i].rlim_max = unpack_u64(&u);
 	}
 	r.directory = unpack_string(&u);
-	if (u.failed || r.umask > 0777 || body[len - 1])
+	r.spreads_signals = spreads_signals;
+	if (u.failed || r.umask > 0777 || spreads_signals > 1 || body[len - 1])
 		return -EPROTO;
 	for (size_t i = 0; i < u.len; i++)
 		count += !u.data[i];

@@ -35,6 +35,7 @@ struct rsh_secret {
 
 struct rsh_request {
 	uint32_t umask;
+	bool spreads_signals; /* the program passes them on, so its group does not get them */
 	struct rlimit limits[RLIM_NLIMITS];
 	const char *directory;
 	char **argv, **environment;

@@ -27,7 +27,7 @@
 
 constexpr int LEFTOVER_MS = 1000; /* for the end of a `tee` */
 /*
- * The sender of a signal may reach the tasks itself, as timeout(1) and the time limit do. A
+ * The sender of a signal may reach the tasks itself, as a terminal and the time limit do. A
  * shepherd then gets that signal too, at about the time of srun's. It must not send a second one.
  */
 constexpr int SIGNAL_DELAY_MS = 100;
@@ -91,8 +91,8 @@ static void add_children(struct tree *t, pid_t parent)
 					      t);
 }
 
-/* Lists them first, because the death of one gives its children another parent. */
-static void signal_descendants(int signal)
+/* Skips the group @spared, or none. Lists them first, because a death changes their parents. */
+static void signal_descendants(int signal, pid_t spared)
 {
 	struct tree t = {};
 
@@ -100,14 +100,15 @@ static void signal_descendants(int signal)
 	for (size_t i = 0; i < t.count; i++)
 		add_children(&t, t.pids[i]);
 	for (size_t i = 0; i < t.count; i++)
-		(void)kill(t.pids[i], signal);
+		if (getpgid(t.pids[i]) != spared)
+			(void)kill(t.pids[i], signal);
 	free(t.pids);
 }
 
 static void signal_herd(struct herd *h, int signal)
 {
 	if (h->node)
-		signal_descendants(signal);
+		signal_descendants(signal, 0);
 	for (uint32_t i = 0; !h->node && i < h->count; i++) {
 		if (h->pids[i] && h->nodes[i].is_remote)
 			(void)kill(h->pids[i], signal);
@@ -154,6 +155,9 @@ static void note_signal(struct herd *h, uint32_t signal, bool is_from_srun)
 		return;
 	h->is_ending |= signal == SIGTERM;
 	if (!is_from_srun) {
+		/* In srun's group, the sender may have reached only that. */
+		if (getpgrp() != getpid())
+			signal_descendants((int)signal, getpgrp());
 		h->signals[signal].due_ms = 0;
 		h->signals[signal].echoes_until_ms = clock_ms() + SIGNAL_ECHO_MS;
 	} else if (!h->signals[signal].due_ms && clock_ms() >= h->signals[signal].echoes_until_ms) {
@@ -195,13 +199,13 @@ static int send_due_signals(struct herd *h)
 	if (h->kill_at_ms > now)
 		next = h->kill_at_ms;
 	else if (h->kill_at_ms)
-		signal_descendants(SIGKILL);
+		signal_descendants(SIGKILL, 0);
 	for (size_t i = 0; i < ARRAY_SIZE(h->signals); i++) {
 		if (h->signals[i].due_ms > now) {
 			next = MIN(next, h->signals[i].due_ms);
 		} else if (h->signals[i].due_ms) {
 			h->signals[i].due_ms = 0;
-			signal_descendants((int)i);
+			signal_descendants((int)i, 0);
 		}
 	}
 	return next == INT64_MAX ? -1 : (int)(next - now);
@@ -336,19 +340,19 @@ static void start_task(struct herd *h, uint32_t local_id)
 		fds[STDOUT_FILENO] = step_streams_add_output(h->streams, output, label);
 		fds[STDERR_FILENO] = step_streams_add_output(h->streams, errors, label);
 	}
-	if (!fork_child(h, local_id, fds, SIGKILL))
-		return;
-	/* mosix-rshd signals the shepherd's whole group. */
-	if (h->node->is_remote)
-		(void)setpgid(0, 0);
-	become_task(h->step, &facts, local_id);
+	if (fork_child(h, local_id, fds, SIGKILL))
+		become_task(h->step, &facts, local_id);
 }
 
 static int be_shepherd(const struct step *s, const struct step_node *node)
 {
 	struct herd h = {.step = s, .node = node};
 	const int signals = prepare(&h, node->tasks);
+	struct proc_stat st;
 
+	/* Only in srun's group can the tasks use its terminal. */
+	if (proc_stat(getpid(), &st) == 0 && !st.has_terminal)
+		(void)setpgid(0, 0);
 	(void)prctl(PR_SET_NAME, "slurm-step");
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
 	for (uint32_t i = 0; i < node->tasks; i++)

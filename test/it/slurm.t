@@ -197,12 +197,22 @@ step_processes() {
 		{ kill -KILL $!; wait; } 2>/dev/null; free killed
 		set -m; srun perl -e '$SIG{TERM} = sub { $n++ }; open F, ">counts.$ENV{SLURM_PROCID}"; sleep 1 until $n; sleep 1; print $n' &
 		set +m; soon '[ $(count counts) = 2 ]'; kill $! -$!; wait $!; echo
+		set -m; srun timeout 1000 sh -c ': >grouped.$SLURM_PROCID; sleep 1000' 2>/dev/null &
+		set +m; soon '[ $(count grouped) = 2 ]'; kill -- -$!; wait $!
+		srun sh -c 'trap "" TERM; kill 0'; srun perl -MPOSIX -e 'setsid > 0 or die'
 		mkfifo stalled; exec 7<>stalled; srun sh -c ': >writes.$SLURM_PROCID; exec yes' >stalled 2>&1 &
 		soon '[ $(count writes) = 2 ]'; kill $!; wait $! || echo ends
 	EOF
 	)" $'2\n143\n11\nends'
 }
 step "a step's signals and its end reach all its processes, and srun obeys its variables" step_processes
+
+interrupted() {
+	assert_match "$(slurm timeout 60 bash -c '{ until [ -e at.0 -a -e at.1 ]; do sleep 0.05; done; printf "\3"; until [ -e got.0 -a -e got.1 ]; do sleep 0.05; done; } |
+		script -qec "exec $0" /dev/null; echo got.*' \
+		"srun -N 2 timeout 1000 sh -c 'trap \": >got.\$SLURM_PROCID; exit\" INT; : >at.\$SLURM_PROCID; sleep 1000'")" 'got.0 got.1'
+}
+step "Ctrl-C reaches a task that has its own process group" interrupted
 
 step_options() {
 	shows 0 srun -x n1 -K1 printenv SLURM_PROCID

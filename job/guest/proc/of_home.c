@@ -222,7 +222,7 @@ static void ask_home(struct waiting *w)
 
 	query.wants_real = w->real_tries && query.wants_contents && !n.tid &&
 			   process_files[query.file].is_account;
-	w->real_tries -= query.wants_real;
+	w->real_tries -= query.wants_real && daemon_chan(home.daemon);
 	daemon_ask_names(home.daemon, MOSIX__LOOKUP_KIND__LOOKUP_PROCESS, h->unique, &query,
 			 sizeof(query));
 	w->asked_at = ev_now(event_loop);
