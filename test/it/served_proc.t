@@ -91,7 +91,7 @@ accounts() {
 		program worker /usr/bin/python3 <<<'import os, subprocess, sys, time
 		data = b"x" * (60 << 20)
 		while time.process_time() < 0.3: pass
-		if sys.argv[1:]: subprocess.run(sys.argv[0])
+		if sys.argv[1:]: subprocess.run([sys.executable, sys.argv[0]])
 		else: open("ready", "w").write(str(os.getpid())); subprocess.run(["await", "end"])'
 		program monitor /usr/bin/python3 <<<'import json, os, subprocess, sys
 		def read(pid, name): return open(f"/proc/{pid}/{name}").read()
@@ -106,8 +106,7 @@ accounts() {
 		    "fd" in os.listdir(f"/proc/{pid}") and "0" in os.listdir(f"/proc/{pid}/fd"), os.readlink(f"/proc/{pid}/exe").split("/")[-1][:7])
 		open("end", "w"); worker.wait()'
 		mosix-run --spread --send worker --on n2 monitor worker outer & await ready
-		mosixctl migrate -q "\$(mosixctl ps --tree --json | python3 -c "import json, sys
-		print(*[job['job'] for job in json.load(sys.stdin)['jobs'] if job.get('parent')])")" n1
+		mosixctl migrate -q "\$(mosixctl ps --tree -o job,node,command | awk '\$2 == "n2" && /worker outer/ { print \$1 }')" n1
 		: >moved; wait \$!
 	SH
 }
