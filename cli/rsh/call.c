@@ -160,6 +160,7 @@ int call_part(struct in_addr address, char **argv, bool spreads_signals, struct 
 	(void)signal(SIGCHLD, SIG_IGN);
 	handshake_fork_helpers();
 	c = find_server(address, &secret);
+	(void)signal(SIGCHLD, SIG_DFL); /* LeakSanitizer waits for a child */
 	if (!c)
 		return err_set(e, -ETIMEDOUT,
 			       "the job's part does not answer; let the firewalls pass the TCP "

@@ -196,6 +196,29 @@ print(job.wait()); os.rmdir(folder)' </dev/null | xargs)" "6 0"
 }
 try "its caller hears of a stop that follows such a continuation at once, also after a move" stops_again
 
+# mosix-run stops by itself, because the job cannot take SIGTSTP. The job's own report comes PAUSE seconds after SIGCONT.
+stop_in_move() { # PAUSE
+	local point=/run/mosix-fail/ckpt.frozen-again caller
+	lab sh n2 sh -c "mkdir -p /run/mosix-fail; echo pause >$point"
+	lab sh -u alice n1 timeout -s KILL 60 python3 -c 'import os, signal, subprocess, sys, time
+job = subprocess.Popen(["mosix-run", "-n", "n2", "python3", "-uc", "import sys; [print(x.strip()) for x in sys.stdin]"],
+                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, process_group=0)
+def answer(): job.stdin.write(b"x\n"); job.stdout.readline()
+def stop(): job.send_signal(signal.SIGTSTP); os.waitpid(job.pid, os.WUNTRACED); job.send_signal(signal.SIGCONT)
+answer(); move = subprocess.Popen(["mosixctl", "migrate", "-q", str(job.pid), "n3"])
+while not os.path.exists("frozen"): time.sleep(0.02)
+stop(); time.sleep(float(sys.argv[1])); os.remove("frozen"); assert not move.wait()
+answer(); stop(); answer(); job.stdin.close(); sys.exit(job.wait())' "$1" </dev/null &
+	caller=$!
+	wait_for 20 lab sh n2 test -e $point.reached
+	lab sh -u alice n1 touch frozen
+	wait_for 20 lab sh -u alice n1 test ! -e frozen
+	lab sh n2 rm -f $point $point.reached
+	wait $caller
+}
+try "a stop and a SIGCONT during a long move leave mosix-run running" stop_in_move 1.2
+try "a stop just after such a move is not lost" stop_in_move 0
+
 # The child acts like cpulimit, and its sibling stays stopped.
 throttled() {
 	assert_eq "$(lab sh -u alice n1 timeout -s KILL 60 mosix-run -n "$1" python3 -c 'import os, signal, time

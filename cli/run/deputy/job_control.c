@@ -116,6 +116,8 @@ void job_control_note_signal(struct job_control *j, int sig, bool is_ignored, bo
 	if (is_terminal_stop(sig))
 		j->forwarded_stop = sig;
 	j->cont_under_way &= !is_stop;
+	if (is_stop)
+		j->stale_stop_ms = 0;
 	if (sig != SIGTSTP || is_ignored)
 		return;
 	j->stop_deadline_ms =
@@ -183,6 +185,7 @@ bool job_control_run_due(struct job_control *j)
 	if (endpoint_control_done_total(j->parts.ep) >= j->stop_message)
 		return any;
 	job_control_stop(j, SIGTSTP, false);
+	j->stopped_self = false; /* the job's report is still to come, however late */
 	j->stale_stop_ms = clock_ms() + STALE_STOP_MS;
 	return true;
 }
