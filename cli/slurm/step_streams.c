@@ -180,19 +180,21 @@ static void add_labels(struct packer *p, const char *label, const char *text, si
 
 static void add_piece(struct step_streams *s, struct output *from, const char *text, size_t len)
 {
-	struct piece *p = calloc(1, sizeof(*p));
+	struct piece *p, piece = {.from = from, .target = from ? from->target : STDERR_FILENO};
 	struct stat st;
 
-	if (p && from && from->label)
-		add_labels(&p->text, from->label, text, len);
-	else if (p)
-		pack_raw(&p->text, text, len);
-	if (!p || p->text.failed)
-		fail("out of memory");
-	p->from = from;
-	p->target = from ? from->target : STDERR_FILENO;
-	p->is_file = fstat(p->target, &st) == 0 && S_ISREG(st.st_mode);
-	DL_APPEND(s->pieces, p);
+	if (from && from->label)
+		add_labels(&piece.text, from->label, text, len);
+	else
+		pack_raw(&piece.text, text, len);
+	piece.is_file = fstat(piece.target, &st) == 0 && S_ISREG(st.st_mode);
+	p = piece.text.failed ? nullptr : malloc(sizeof(*p));
+	if (p) {
+		*p = piece;
+		DL_APPEND(s->pieces, p);
+		return;
+	}
+	fail("out of memory");
 }
 
 static void take_output(struct step_streams *s, struct output *o, size_t len)

@@ -159,7 +159,7 @@ static void merge_stat(const char *text, const struct account *real, struct pack
 	for (int field = STATE; field <= RESIDENT && *rest && *other; field++) {
 		const size_t rest_length = 1 + strcspn(rest + 1, " ");
 		const size_t other_length = 1 + strcspn(other + 1, " ");
-		char sum[32];
+		char sum[32] = "";
 
 		if (field >= TIMES && field < TIMES + (int)PROCESS_TIMES)
 			pack_raw(ret, sum,

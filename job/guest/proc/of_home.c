@@ -270,8 +270,12 @@ void of_home_on_reply(const Mosix__NameLookup *m)
 
 	unpack_copy(&u, &a, sizeof(a));
 	DL_SEARCH_SCALAR(home.waiting, w, request.head.unique, m->serial);
-	if (w && !u.failed)
-		(a.is_real ? take_real : take_stand_in)(w, a, &u);
+	if (!w || u.failed)
+		return;
+	if (a.is_real)
+		take_real(w, a, &u);
+	else
+		take_stand_in(w, a, &u);
 }
 
 static void on_repeat(struct ev_loop *loop, ev_timer *timer, int revents)
