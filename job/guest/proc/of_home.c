@@ -253,12 +253,14 @@ static void take_real(struct waiting *w, struct process_answer a, struct unpacke
 static void take_stand_in(struct waiting *w, struct process_answer a, struct unpacker *u)
 {
 	_cleanup_free_ char *text = w->real.text && !a.error ? copy_text(u) : nullptr;
+	const union node n = {w->request.head.nodeid};
 	struct packer p = {};
 
 	if (text)
-		accounts_merge((union node){w->request.head.nodeid}.file, text, &w->real, &p);
-	finish_waiting(w, a,
-		       text && !p.failed ? &(struct unpacker){.data = p.data, .len = p.len} : u);
+		accounts_merge(n.file, text, &w->real, &p);
+	if (text && !p.failed)
+		*u = (struct unpacker){.data = p.data, .len = p.len};
+	finish_waiting(w, a, u);
 	free(p.data);
 }
 
