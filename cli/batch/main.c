@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cli/base/capacity.h"
+#include "cli/base/closed_streams.h"
 #include "cli/base/daemon_client.h"
 #include "cli/base/node_list.h"
 #include "cli/batch/batch.h"
@@ -280,17 +281,6 @@ static int exit_status_or_raise(const struct batch *b, int r)
 	return b->failed ? 1 : 0;
 }
 
-/*
- * Occupies closed standard descriptors, so that no file of ours takes their numbers. They are
- * opened in the wrong direction, so using them still fails.
- */
-static void occupy_stdio(void)
-{
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-		if (fcntl(fd, F_GETFD) < 0)
-			(void)!open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
-}
-
 static int prepare_environment(struct run_opts *o, struct err *e)
 {
 	static struct run_checkpoint checkpoint;
@@ -348,7 +338,7 @@ int main(int argc, char **argv)
 	struct err e;
 	int r;
 
-	occupy_stdio();
+	closed_streams_fill(O_WRONLY, O_RDONLY); /* using them must still fail */
 	argp_err_exit_status = RUN_EXIT_FAILED;
 	parse_options(&argp, &b.opts, argc, argv);
 	if (b.opts.job.queue)

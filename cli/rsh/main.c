@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/base/closed_streams.h"
 #include "cli/rsh/call.h"
 #include "cli/rsh/job_nodes.h"
 #include "cli/rsh/wire.h"
@@ -70,10 +71,7 @@ static int run(const char *host, char **argv, bool has_shell, struct err *e)
 		execv(argv[0], argv);
 		return err_sys(e, -errno, "cannot run %s", argv[0]);
 	}
-	/* The socket must not take the place of a closed stream. */
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-		if (fcntl(fd, F_GETFD) < 0)
-			(void)!open("/dev/null", O_RDONLY);
+	closed_streams_fill(O_RDONLY, O_RDONLY);
 	r = call_part(address, argv, !has_shell, e);
 	return r < 0 ? err_wrap(e, r, "%.64s", host) : r;
 }

@@ -72,8 +72,7 @@ struct id_range *id_ranges_parse(const char *list, size_t *ret_count)
 		}
 		if (!is_valid || !strchr(", ", *p))
 			fail("Invalid job id %.*s; IDs look like 1001000017 or 1001000017_3, and "
-			     "steps have "
-			     "none",
+			     "steps have none",
 			     (int)strcspn(word, ", "), word);
 	}
 	*ret_count = count;

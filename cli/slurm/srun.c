@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/base/closed_streams.h"
 #include "cli/run/command/find_program.h"
 #include "cli/slurm/command.h"
 #include "cli/slurm/step.h"
@@ -213,10 +214,7 @@ int srun_main(int argc, char **argv)
 		job_options_export(&o);
 	}
 	(void)unsetenv(OWN_JOB);
-	/* No file of ours may take the place of a closed stream. */
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-		if (fcntl(fd, F_GETFD) < 0)
-			(void)!open("/dev/null", O_RDWR);
+	closed_streams_fill(O_RDWR, O_RDWR);
 	if (v[JOB_CHDIR] && chdir(v[JOB_CHDIR]) < 0)
 		job_option_refuse(&o, JOB_CHDIR, strerror(errno));
 	if (v[JOB_PTY]) {

@@ -50,7 +50,7 @@ struct herd {
 	} signals[SIGSYS];
 };
 
-/* What srun was called with, and its tasks get. */
+/* srun changes its signal mask and its limit on files. Each task gets the caller's back. */
 static sigset_t first_mask;
 static struct rlimit first_files;
 

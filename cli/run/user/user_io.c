@@ -7,6 +7,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "cli/base/closed_streams.h"
 #include "cli/run/user/carried_fds.h"
 #include "cli/run/user/open_file.h"
 
@@ -78,10 +79,7 @@ void user_io_init_of_child(struct user_io *ret)
 void user_io_init_like(struct user_io *ret, const Mosix__JobSpec *saved)
 {
 	user_io_init_null(ret);
-	for (int fd = 0; fd < 3; fd++) {
-		if (fcntl(fd, F_GETFD) < 0)
-			(void)!open("/dev/null", O_RDWR);
-	}
+	closed_streams_fill(O_RDWR, O_RDWR);
 	for (int fd = 0; fd < 3; fd++) {
 		ret->kind[fd] = saved->stdio[fd];
 		if (ret->kind[fd] == MOSIX__STDIO_KIND__STDIO_TTY)
