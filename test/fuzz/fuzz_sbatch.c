@@ -16,9 +16,12 @@ static void read_value(FILE *sink, const char *word)
 {
 	const struct name_facts facts = {.job_name = "%x", .user = "u", .host = "h", .id = 1001};
 	const char *rest = word;
-	const uint64_t job = id_take(&rest);
+	const uint64_t job = id_take(&rest), id = strtoull(word, NULL, 10);
 
 	fuzz_check(!job || job_of_id(id_of_job(job)) == job);
+	fuzz_check(!job ||
+		   id == (id < ID_FIRST ? (uint64_t)jobid_seq(job) * ID_HOMES + jobid_home(job)
+					: id_of_job(job)));
 	fuzz_check(time_limit_parse(word) == -1 || time_limit_parse(word) % 60 == 0);
 	fuzz_check(signal_parse(word) <= SIGRTMAX);
 	(void)moment_parse(word, 1800000000, MOMENT_SLURM);

@@ -762,7 +762,7 @@ os.setxattr("file", "system.posix_acl_access", b"\2\0\0\0" + b"".join(struct.pac
 	run_out
 	refused 'file has changed since the checkpoint' saved
 }
-try "a file comes back with its ACL and lock, and a second restore knows it" locks_and_acl
+try "a file comes back with its ACL and lock, and a second restore is refused" locks_and_acl
 
 of_other_node() {
 	local node file=/mfs/2/tmp/kept$RANDOM
